@@ -38,13 +38,16 @@ impl<N: Node> Effect<N> {
 #[derive(Clone, Debug)]
 pub struct Effects<N: Node> {
     list: Vec<Effect<N>>,
+    /// The places in the list of the sends that wait for no record, in ascending order.
+    early: Vec<usize>,
+    disk: u64,
     now: Time,
     clock_was_read: bool,
 }
 
 impl<N: Node> Default for Effects<N> {
     fn default() -> Self {
-        Effects { list: Vec::new(), now: Time::ZERO, clock_was_read: false }
+        Effects { list: Vec::new(), early: Vec::new(), disk: 0, now: Time::ZERO, clock_was_read: false }
     }
 }
 
@@ -53,6 +56,17 @@ impl<N: Node> Effects<N> {
     #[inline]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
         self.push(|| Effect::Send(to, message));
+    }
+
+    /// Sends a message that promises nothing about this node's disk, such as a heartbeat. It need not wait for any record, may
+    /// overtake the outputs that do, and may have left although a crash takes back the records before it.
+    ///
+    /// In the list it is an [`Effect::Send`]. A harness that does not ask [`is_early`](Effects::is_early) lets it wait like any
+    /// other, which is slower and as safe.
+    #[inline]
+    pub fn send_early(&mut self, to: NodeId, message: N::Message) {
+        self.early.push(self.list.len());
+        self.send(to, message);
     }
 
     /// The call took effect and this is its result.
@@ -117,13 +131,21 @@ impl<N: Node> Effects<N> {
         self.now
     }
 
-    /// Runs a node inside this node and translates its effects, one by one and in order.
+    /// How often this node's disk was replaced by an empty one. It is valid in [`Node::boot`] only.
+    ///
+    /// A node cannot tell a replaced disk from its very first boot, so whoever replaces the disk has to say so.
+    pub fn disk(&self) -> u64 {
+        self.disk
+    }
+
+    /// Runs a node inside this node and translates its effects, one by one and in order. The translation decides which
+    /// messages are early: only the outer node knows what they promise about its own records.
     pub fn nest<M: Node, T>(
         &mut self,
         run: impl FnOnce(&mut Effects<M>) -> T,
         mut translate: impl FnMut(Effect<M>, &mut Effects<N>),
     ) -> T {
-        let mut inner = Effects { list: Vec::new(), now: self.now, clock_was_read: false };
+        let mut inner = Effects { disk: self.disk, now: self.now, ..Effects::default() };
         let result = run(&mut inner);
         self.clock_was_read |= inner.clock_was_read;
         for effect in inner.list {
@@ -138,6 +160,7 @@ impl<N: Node> Effects<N> {
     /// Empties the list for the next step, in which the node's clock reads `now`.
     pub fn begin(&mut self, now: Time) {
         self.list.clear();
+        self.early.clear();
         self.now = now;
         self.clock_was_read = false;
     }
@@ -177,6 +200,16 @@ impl<N: Node> Effects<N> {
 
     pub fn drain(&mut self) -> impl Iterator<Item = Effect<N>> + '_ {
         self.list.drain(..)
+    }
+
+    /// Says whether the effect at this place of the list is a send that need not wait for records.
+    pub fn is_early(&self, place: usize) -> bool {
+        self.early.binary_search(&place).is_ok()
+    }
+
+    /// Sets what [`disk`](Effects::disk) tells the node that boots next.
+    pub fn set_disk(&mut self, replaced: u64) {
+        self.disk = replaced;
     }
 
     pub fn clock_was_read(&self) -> bool {

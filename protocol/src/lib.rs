@@ -72,6 +72,9 @@ pub use value::{Data, Never, Value};
 mod digest;
 pub use digest::{Digest, stir};
 
+mod weight;
+pub use weight::weight;
+
 mod shared;
 pub use shared::Shared;
 

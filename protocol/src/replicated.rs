@@ -91,6 +91,16 @@ impl<S: StateMachine> Replicated<S> {
         }
     }
 
+    /// Each client that has a session, with the number of its latest call, in the order of the clients.
+    pub fn sessions(&self) -> impl ExactSizeIterator<Item = (ClientId, u64)> {
+        self.sessions.iter().map(|(client, session)| (*client, session.number))
+    }
+
+    /// Drops a session. The caller has to refuse that client from now on, or one of its calls could take effect twice.
+    pub fn forget(&mut self, client: ClientId) {
+        self.sessions.remove(&client);
+    }
+
     pub fn image(&self) -> Image<S> {
         Image { state_machine: self.state_machine.snapshot(), sessions: self.sessions.clone() }
     }
