@@ -146,11 +146,13 @@ impl<N: Node> ReadWatch<N> {
         }
     }
 
-    /// Outputs leave a node in their order.
+    /// The output is mostly the oldest, but an early send overtakes those that wait.
     fn sent(&mut self, id: NodeId, packet: PacketId, output: (u64, u32)) {
         let leaving = at(&mut self.leaving, id);
-        while leaving.pop_front_if(|(other, _)| *other < output).is_some() {}
-        if let Some((_, has_seen)) = leaving.pop_front_if(|(other, _)| *other == output) {
+        let oldest = leaving.pop_front_if(|(other, _)| *other == output);
+        let found = oldest
+            .or_else(|| leaving.remove(leaving.binary_search_by_key(&output, |(other, _)| *other).ok()?));
+        if let Some((_, has_seen)) = found {
             self.on_their_way.insert(packet, Word { sent_in: output.0, has_seen });
         }
     }
@@ -205,6 +207,7 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
             (What::Sent { packet, to: Place::Node(_), cause, effect }, Place::Node(id)) => {
                 self.sent(id, *packet, (*cause, *effect));
             }
+            (What::Crashed { .. }, Place::Node(id)) => at(&mut self.leaving, id).clear(),
             (What::Duplicated { packet, twin }, _) => {
                 if let Some(word) = self.on_their_way.get(*packet) {
                     self.on_their_way.insert(*twin, word);

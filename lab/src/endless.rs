@@ -64,9 +64,12 @@ impl<N: Node> Observer<N> for Endless {
                     return Err(flood(step.place, input));
                 }
             }
-            What::Returned { packet, .. } | What::Dropped { packet, .. } => {
-                self.arrived(*packet, step.number)
+            What::Returned { packet, .. } => {
+                self.arrived(*packet, step.number);
+                // A busy node may ask its disk again each time that it hears from it. That is no loop if clients are answered meanwhile.
+                self.last = None;
             }
+            What::Dropped { packet, .. } => self.arrived(*packet, step.number),
             _ => {}
         }
         Ok(())

@@ -56,6 +56,9 @@
 //! survive. They differ from messages that never arrive only if somebody asks whether something is still on its way:
 //! [`Cursors`].
 //!
+//! An early send leaves in its step. Its arrival makes no record durable, and no crash takes it back. One that a harness
+//! lets out late, or never, is a message that is late or lost here.
+//!
 //! # What keeps the numbers small, and why it may
 //!
 //! 1. *The network is a multiset in the order of digests.* Links keep no order (rule 5).

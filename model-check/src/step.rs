@@ -22,8 +22,8 @@ pub(crate) struct Stepped<N: Node> {
     after: Option<Shared<Server<N>>>,
     broken: Option<Arc<Violation>>,
     effects: Effects<N>,
-    /// Each with the number of unsynced records that it waits for.
-    outputs: Vec<(Arc<Packet<N>>, u32)>,
+    /// Each with the number of unsynced records that it waits for. `None`: an early send, which has left already.
+    outputs: Vec<(Arc<Packet<N>>, Option<u32>)>,
     wrote: bool,
     /// The node, or its timers beyond the one that fired.
     is_changed: bool,
@@ -153,7 +153,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Puts the outputs of a step on their way. Returns whether there were any that a node or a waiting client can receive.
-    fn carry_out(&self, state: &mut State<N, W>, id: NodeId, outputs: &[(Arc<Packet<N>>, u32)]) -> bool {
+    fn carry_out(
+        &self,
+        state: &mut State<N, W>,
+        id: NodeId,
+        outputs: &[(Arc<Packet<N>>, Option<u32>)],
+    ) -> bool {
         let is_ordered = state.left.crashes > 0 && self.scope.cursors != Cursors::Records;
         let mut said = false;
         for (packet, relies) in outputs {
@@ -167,13 +172,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 continue;
             }
             said = true;
-            let order = if is_ordered {
+            let order = if is_ordered && relies.is_some() {
                 let mine = state.bag.iter().filter(|flight| flight.packet.from == Place::Node(id));
                 mine.map(|flight| flight.order).max().unwrap_or(0) + 1
             } else {
                 0
             };
-            state.bag.add(Flight { packet: packet.clone(), relies: *relies, order, copies: 1 });
+            state.bag.add(Flight { packet: packet.clone(), relies: relies.unwrap_or(0), order, copies: 1 });
         }
         said
     }
@@ -188,7 +193,7 @@ impl<N: Node> Stepped<N> {
     /// Records go to the disk, timers are armed, and what is said becomes packets.
     fn of(mut server: Server<N>, id: NodeId, effects: Effects<N>, may_crash: bool) -> Self {
         let (mut outputs, mut wrote) = (Vec::new(), false);
-        for effect in effects.as_slice() {
+        for (place, effect) in effects.as_slice().iter().enumerate() {
             let (to, content) = match effect {
                 Effect::Send(to, message) => {
                     (Place::Node(*to), Content::Input(Input::Message(id, message.clone())))
@@ -215,6 +220,7 @@ impl<N: Node> Stepped<N> {
                 Effect::Reply(_, Answer::Elsewhere(_)) | Effect::Event(_) => continue,
             };
             let relies = if may_crash { server.unsynced.len() as u32 } else { 0 };
+            let relies = (!effects.is_early(place)).then_some(relies);
             outputs.push((Packet::new(Place::Node(id), to, content), relies));
         }
         let after = Some(Shared::new(server));

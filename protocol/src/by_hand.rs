@@ -43,11 +43,13 @@ struct Disk<N: Node> {
     /// Records and outputs in their order, with their step and place; outputs wait for the records before them.
     queue: Vec<(u64, u32, Effect<N>)>,
     slow: bool,
+    /// How many disks the node had before this one.
+    wipes: u64,
 }
 
 impl<N: Node> Disk<N> {
-    fn empty() -> Self {
-        Disk { synced: N::Durable::default(), records: 0, queue: Vec::new(), slow: false }
+    fn empty(wipes: u64) -> Self {
+        Disk { synced: N::Durable::default(), records: 0, queue: Vec::new(), slow: false, wipes }
     }
 }
 
@@ -83,7 +85,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     pub fn with(config: N::Config, nodes: u32, moment: fn(Nodes<'_, N>) -> Result<(), Violation>) -> Self {
         let mut cluster = Cluster {
             nodes: (0..nodes).map(|_| None).collect(),
-            disks: (0..nodes).map(|_| Disk::empty()).collect(),
+            disks: (0..nodes).map(|_| Disk::empty(0)).collect(),
             config,
             network: Vec::new(),
             answers: Vec::new(),
@@ -164,7 +166,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     fn deliver_at(&mut self, position: usize) -> usize {
         let Envelope { from, to, message } = self.network.remove(position);
-        let cut = self.isolated.contains(&from) || self.isolated.contains(&to);
+        let cut = from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
         if cut || !self.is_up(to.0) {
             return 0;
         }
@@ -192,7 +194,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.network.iter().map(|it| (it.from.0, it.to.0, it.message.kind())).collect()
     }
 
-    /// What the node sends and receives from now on is lost.
+    /// From now on, messages between this node and others are lost. It still hears itself.
     pub fn isolate(&mut self, id: u32) {
         self.isolated.insert(NodeId(id));
     }
@@ -214,7 +216,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// A node that is down loses its disk: it will boot from an empty one.
     pub fn wipe(&mut self, id: u32) {
         assert!(!self.is_up(id), "n{id} is up");
-        self.disks[id as usize - 1] = Disk::empty();
+        let disk = &mut self.disks[id as usize - 1];
+        *disk = Disk::empty(disk.wipes + 1);
         self.watch_step(NodeId(id), What::Wiped);
     }
 
@@ -222,6 +225,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     pub fn restart(&mut self, id: u32) {
         assert!(!self.is_up(id), "n{id} is up");
         let mut out = Effects::default();
+        out.set_disk(self.disks[id as usize - 1].wipes);
         let node: N = out.boot(self.now, NodeId(id), &self.config, self.disk(id).clone());
         let what = What::Booted {
             clock: self.now,
@@ -235,7 +239,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.take_effects(number, NodeId(id), None, out);
     }
 
-    /// From now on the node's records become durable only by [`Cluster::sync`].
+    /// From now on the node's records become durable only by [`Cluster::sync`]. Until then only its early sends leave.
     pub fn slow_disk(&mut self, id: u32) {
         self.disks[id as usize - 1].slow = true;
     }
@@ -243,26 +247,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Makes all records of the node durable, and lets out what waits for them.
     pub fn sync(&mut self, id: u32) {
         for (cause, place, effect) in mem::take(&mut self.disks[id as usize - 1].queue) {
-            let disk = &mut self.disks[id as usize - 1];
-            let to = match effect {
-                Effect::Persist(record) => {
-                    disk.synced.apply(&record);
-                    disk.records += 1;
-                    let records = disk.records;
-                    self.watch_step(NodeId(id), What::Synced { records });
-                    continue;
-                }
-                Effect::Send(to, message) => {
-                    self.network.push(Envelope { from: NodeId(id), to, message });
-                    Place::Node(to)
-                }
-                Effect::Reply(caller, answer) => {
-                    self.answers.push((caller, answer));
-                    Place::Client(caller.client)
-                }
-                _ => continue,
-            };
-            self.watch_step(NodeId(id), What::Sent { packet: PacketId(0), to, cause, effect: place });
+            self.carry_out(id, cause, place, effect);
         }
     }
 }
@@ -285,6 +270,30 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.take_effects(number, id, Some(input), out);
     }
 
+    /// Makes a record durable, or lets an output out.
+    fn carry_out(&mut self, id: u32, cause: u64, place: u32, effect: Effect<N>) {
+        let disk = &mut self.disks[id as usize - 1];
+        let to = match effect {
+            Effect::Persist(record) => {
+                disk.synced.apply(&record);
+                disk.records += 1;
+                let records = disk.records;
+                self.watch_step(NodeId(id), What::Synced { records });
+                return;
+            }
+            Effect::Send(to, message) => {
+                self.network.push(Envelope { from: NodeId(id), to, message });
+                Place::Node(to)
+            }
+            Effect::Reply(caller, answer) => {
+                self.answers.push((caller, answer));
+                Place::Client(caller.client)
+            }
+            _ => return,
+        };
+        self.watch_step(NodeId(id), What::Sent { packet: PacketId(0), to, cause, effect: place });
+    }
+
     fn watch_step(&mut self, id: NodeId, what: What<'_, N>) -> u64 {
         let step = Step { number: self.steps.len() as u64, at: self.now, place: Place::Node(id), what };
         let nodes = Nodes::new(&self.nodes);
@@ -297,8 +306,10 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     fn take_effects(&mut self, number: u64, id: NodeId, input: Option<Input<N>>, mut out: Effects<N>) {
         self.told.push(Done { node: id, input, effects: out.as_slice().to_vec() });
-        let armed = self.armed.entry(id).or_default();
-        for (effect, place) in out.drain().zip(0..) {
+        let is_slow = self.disks[id.0 as usize - 1].slow;
+        let (effects, is_early) = out.drain_with_early();
+        for (effect, place) in effects.zip(0..) {
+            let armed = self.armed.entry(id).or_default();
             match effect {
                 Effect::SetTimer(timer, _) => {
                     armed.insert(timer);
@@ -307,10 +318,11 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                     armed.remove(&timer);
                 }
                 Effect::Event(_) => {}
+                effect if is_slow && is_early(place) => self.carry_out(id.0, number, place, effect),
                 effect => self.disks[id.0 as usize - 1].queue.push((number, place, effect)),
             }
         }
-        if !self.disks[id.0 as usize - 1].slow {
+        if !is_slow {
             self.sync(id.0);
         }
     }

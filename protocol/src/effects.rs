@@ -199,7 +199,15 @@ impl<N: Node> Effects<N> {
     }
 
     pub fn drain(&mut self) -> impl Iterator<Item = Effect<N>> + '_ {
+        self.early.clear();
         self.list.drain(..)
+    }
+
+    /// As [`drain`](Effects::drain), with [`is_early`](Effects::is_early) for use while the list is emptied. The next step
+    /// must [`begin`](Effects::begin) anew.
+    #[inline]
+    pub fn drain_with_early(&mut self) -> (impl Iterator<Item = Effect<N>> + '_, impl Fn(u32) -> bool + '_) {
+        (self.list.drain(..), |place| self.early.binary_search(&(place as usize)).is_ok())
     }
 
     /// Says whether the effect at this place of the list is a send that need not wait for records.

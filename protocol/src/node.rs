@@ -36,22 +36,27 @@ impl Event for Never {
 ///
 /// 1. **Outputs wait for records.** A send or reply is let out only when every record that the node
 ///    wrote before it, in this step *or an earlier one*, is durable. Otherwise outputs keep their order.
+///    An [early send](Effects::send_early) stands outside this order: it may leave at any time.
 /// 2. **A crash has two cursors.** It leaves a prefix of the records ever written, and lets out a prefix
 ///    of the outputs that does not pass the first lost record. It need not be a prefix of the effects: a
-///    record may survive although an output before it was lost. Nothing else survives.
+///    record may survive although an output before it was lost, and an early send may have left although
+///    the records before it are lost. Nothing else survives.
 /// 3. **A node never boots from less than it was promised.** A torn last record was never durable and is
 ///    cut off; a hole before a good record, or a failed sync, ends the node.
 /// 4. **Timers and events are the node's own.** They act at once and wait for nothing. A timer fires at
 ///    most once per setting, never after it was cancelled or set anew, and not before its range begins
 ///    on the clock that `now()` reads. A checker without a clock lets any armed timer fire at any time,
 ///    so it refuses a node that reads `now()`.
-/// 5. **Links may lose, repeat, delay and reorder.** A message to a node that is down is lost.
+/// 5. **Links may lose, repeat, delay and reorder.** A message to a node that is down is lost. A node may
+///    send to itself, and learns so that its earlier records are durable. No partition cuts that link,
+///    but the message may be late or repeated like any other, and may arrive after the next boot.
 /// 6. **A call may be tried again**, at any node, with its number. No answer means: unknown.
 /// 7. **Steps are total and deterministic.** Equal nodes, inputs and `now()` give equal effects. Bad
 ///    input from a peer is ignored and noted; a broken invariant is an assert that names it.
 /// 8. **Each spec action writes at most one record, before its outputs**, so that a crash inside a step
 ///    is a crash between two actions with messages lost, and a spec needs nothing more
-///    ([`Effects::is_cut_clean`]).
+///    ([`Effects::is_cut_clean`]). Only if an early send tells of a record does the spec have to model
+///    that the record can be lost.
 ///
 /// Inputs come by reference: a harness keeps what it delivers, so that observers, duplicates and a
 /// model checker cost no copies, and a node copies only what it stores.

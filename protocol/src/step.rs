@@ -4,7 +4,8 @@
 //! and trace validation read it. The serialised form of a [`Step`] is one line of a trace file.
 //!
 //! An output leaves its node later than the step that asked for it, because it waits for the records before it. So
-//! leaving is a step of its own, [`What::Sent`], which names the step and the effect that it lets out.
+//! leaving is a step of its own, [`What::Sent`], which names the step and the effect that it lets out. Early sends overtake
+//! outputs that wait, so an observer cannot rely on the order of these steps.
 use alloc::{borrow::Cow, string::String};
 use core::{cell::RefCell, fmt};
 

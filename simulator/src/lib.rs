@@ -69,7 +69,8 @@
 //!   prefix of the outputs (rule 2 of the contract). It may come in a step that writes, and between two outputs
 //!   that waited for the same sync.
 //! - **Disks.** A sync takes time and covers what was written before it began, and outputs wait for the records
-//!   before them (rule 1). In runs with faults that damage bytes, records are framed, checksummed, written to sectors and
+//!   before them (rule 1), except early sends, which leave at once.
+//!   In runs with faults that damage bytes, records are framed, checksummed, written to sectors and
 //!   read back at each boot. A torn end is cut off. Damage (bit rot, unreadable sectors, misdirected writes)
 //!   is found, and ends the node for good, as a failed sync does (rule 3). It hits a minority at most, unless the
 //!   configuration allows more.

@@ -31,6 +31,8 @@ pub(crate) struct Server<N: Node> {
     pub(crate) pending_crash: Option<PendingCrash>,
     /// The node has a new disk, and did not get back yet what the old one held.
     pub(crate) is_new: bool,
+    /// How often the disk was replaced.
+    pub(crate) wipes: u64,
     /// The disk failed, and the node never comes back.
     pub(crate) has_ended: bool,
     pub(crate) active_faults: ActiveFaults,
@@ -102,6 +104,7 @@ impl<N: Node> Server<N> {
             outputs: VecDeque::new(),
             pending_crash: None,
             is_new: config.process.may_wipe,
+            wipes: 0,
             has_ended: false,
             active_faults: ActiveFaults::default(),
             stall: None,

@@ -92,6 +92,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let server = &mut self.servers[place(id)];
         let clock = server.clock.read(self.now);
         let (effects, crashed) = (&mut self.effects, server.crashed.take());
+        effects.set_disk(server.wipes);
         let booted = inside_node(|| {
             let durable = server.disk.durable();
             let node = match crashed {
@@ -131,12 +132,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let crash = self.crash_within(id, &effects);
         let mut waits = self.servers[place(id)].must_wait();
         let (mut outputs, mut number) = (0, 0);
-        for effect in effects.drain() {
+        let (list, is_early) = effects.drain_with_early();
+        for effect in list {
             match effect {
                 Effect::Send(to, message) => {
                     self.stream.hash().sends(to, &message);
                     waits |= crash == Some(outputs);
-                    if waits {
+                    // An early send stays behind only if the node crashes before it gets that far.
+                    if waits && (!is_early(number) || crash.is_some_and(|after| after <= outputs)) {
                         self.wait_for_records(id, cause, number, Content::Message(to, message));
                     } else {
                         self.send_message(id, cause, number, to, message);
@@ -178,6 +181,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             }
             number += 1;
         }
+        drop(is_early);
         // The old list is empty, so there is nothing to drop. Checking that at run time would take time in each step.
         std::mem::forget(std::mem::replace(&mut self.effects, effects));
         match crash {

@@ -64,6 +64,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self.take_down(victim);
         let server = &mut self.servers[place(victim)];
         (server.disk, server.is_new, server.crashed) = (Disk::empty(&self.config, victim), true, None);
+        server.wipes += 1;
         self.counts.wipes += 1;
         self.stream.emit(self.now, Place::Node(victim), What::Wiped, &self.nodes);
         self.nemesis.took_down(source, 1);

@@ -13,7 +13,7 @@
 //!    earlier election is removed, and with it the term in all later messages. Lists that address messages by content
 //!    do not shrink at all (`docs/decisions.md` has the figures).
 //! 3. *Nothing is decided early.* A message that is never delivered is lost. A disk syncs only when a delivery needs it to
-//!    (rule 1 of the contract), so that a crash may lose all that nobody relied on.
+//!    (rule 1 of the contract), so that a crash may lose all that nobody relied on. An early send relies on no record.
 //!
 //! # Time in a world
 //!

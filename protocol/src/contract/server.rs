@@ -14,6 +14,8 @@ pub(super) struct Server<N: Node> {
     /// `None`: down.
     node: Option<N>,
     ended: bool,
+    /// How often its disk was replaced.
+    wipes: u64,
     /// The fold of the records that are durable for certain.
     disk: N::Durable,
     /// How many those are, over all lives.
@@ -33,6 +35,8 @@ struct Output<N: Node> {
     effect: u32,
     /// All records up to this one must be durable first.
     after_records: u64,
+    /// An early send waits for nothing, and nothing waits for it.
+    is_early: bool,
     to: Place,
     content: Content<N>,
 }
@@ -43,6 +47,7 @@ impl<N: Node> Server<N> {
             id,
             node: None,
             ended: false,
+            wipes: 0,
             disk: N::Durable::default(),
             synced: 0,
             unsynced: VecDeque::new(),
@@ -79,8 +84,9 @@ impl<N: Node> Server<N> {
     pub(super) fn boot(&mut self, step: u64, clock: Time, config: &N::Config) -> Effects<N> {
         let mut out = Effects::default();
         self.clock = clock;
+        out.set_disk(self.wipes);
         self.node = Some(out.boot(clock, self.id, config, self.disk.clone()));
-        self.take_effects(step, out.as_slice());
+        self.take_effects(step, &out);
         out
     }
 
@@ -108,13 +114,13 @@ impl<N: Node> Server<N> {
         if let Some(node) = &mut self.node {
             out.step(clock, node, input);
         }
-        self.take_effects(step, out.as_slice());
+        self.take_effects(step, &out);
         out
     }
 
     /// Timers and records at once; outputs into the queue, behind the records before them.
-    fn take_effects(&mut self, step: u64, effects: &[Effect<N>]) {
-        for (effect, number) in effects.iter().zip(0..) {
+    fn take_effects(&mut self, step: u64, effects: &Effects<N>) {
+        for (effect, number) in effects.as_slice().iter().zip(0..) {
             let (to, content) = match effect.clone() {
                 Effect::Send(to, message) => (Place::Node(to), Content::Message(self.id, message)),
                 Effect::Reply(to, answer) => (Place::Client(to.client), Content::Answer(to, answer)),
@@ -132,8 +138,15 @@ impl<N: Node> Server<N> {
                 }
                 Effect::Event(_) => continue,
             };
-            let after_records = self.written();
-            self.outputs.push_back(Output { cause: step, effect: number, after_records, to, content });
+            let (after_records, is_early) = (self.written(), effects.is_early(number as usize));
+            self.outputs.push_back(Output {
+                cause: step,
+                effect: number,
+                after_records,
+                is_early,
+                to,
+                content,
+            });
         }
     }
 
@@ -164,20 +177,23 @@ impl<N: Node> Server<N> {
         Ok(())
     }
 
-    /// Rule 1: the oldest output, once the records before it are durable.
+    /// Rule 1: any early send, or the oldest other output once the records before it are durable.
     pub(super) fn let_out(&mut self, cause: u64, effect: u32, to: Place) -> Checked<Content<N>> {
         let (id, synced) = (self.id, self.synced);
         let what = format!("effect {effect} of step {cause}");
         let place_in_line = self.outputs.iter().position(|o| (o.cause, o.effect) == (cause, effect));
-        let output = match (place_in_line, self.outputs.pop_front()) {
-            (Some(0), Some(output)) => output,
-            (Some(_), Some(first)) => {
-                let before = format!("effect {} of step {}", first.effect, first.cause);
-                return breach(rule::OUTPUTS_WAIT, format!("{id} let out {what} before {before}"));
-            }
-            _ => return breach(rule::LINKS, format!("{what} is no output that {id} has yet to let out")),
+        let Some((place, output)) =
+            place_in_line.and_then(|place| Some((place, self.outputs.remove(place)?)))
+        else {
+            return breach(rule::LINKS, format!("{what} is no output that {id} has yet to let out"));
         };
-        if output.after_records > synced {
+        if !output.is_early
+            && let Some(first) = self.outputs.range(..place).find(|other| !other.is_early)
+        {
+            let before = format!("effect {} of step {}", first.effect, first.cause);
+            return breach(rule::OUTPUTS_WAIT, format!("{id} let out {what} before {before}"));
+        }
+        if !output.is_early && output.after_records > synced {
             let due = output.after_records;
             return breach(
                 rule::OUTPUTS_WAIT,
@@ -236,6 +252,7 @@ impl<N: Node> Server<N> {
             return breach(rule::STREAM, format!("{} got another disk while it was up, or gone", self.id));
         }
         (self.disk, self.synced) = (N::Durable::default(), 0);
+        self.wipes += 1;
         Ok(())
     }
 

@@ -36,6 +36,8 @@ pub(super) struct Flight {
     pub(super) digest: u64,
     /// `None`: it still waits for records of its node.
     pub(super) packet: Option<PacketId>,
+    /// It was sent early, or is a copy of such a message.
+    pub(super) is_early: bool,
     content: u32,
 }
 
@@ -76,7 +78,21 @@ impl<N: Node> Flights<N> {
             self.contents.push(None);
         }
         self.contents[place as usize] = Some(content);
-        self.list.add(link, Flight { ticket: 0, kind, digest, packet, content: place })
+        self.list.add(link, Flight { ticket: 0, kind, digest, packet, is_early: false, content: place })
+    }
+
+    /// Adds a message that has left without waiting for records.
+    pub(super) fn add_early(
+        &mut self,
+        link: Link,
+        kind: &'static str,
+        packet: PacketId,
+        content: Content<N>,
+    ) {
+        let ticket = self.add(link, kind, digest(&content), Some(packet), content);
+        if let Some(flight) = self.get_mut(link, ticket) {
+            flight.is_early = true;
+        }
     }
 
     pub(super) fn find(&self, address: &Address) -> Option<&Flight> {
@@ -126,12 +142,13 @@ impl List {
     }
 
     /// Finds what an address names: one with the same content, or else by its age. Of several with the same content, it is the
-    /// oldest, which relies on the fewest records.
+    /// one that relies on the fewest records: the oldest, or an early one if the oldest still waits.
     fn find(&self, address: &Address) -> Option<&Flight> {
         if let Some(digest) = address.digest
             && let Some(flight) = self.of_kind(address).rev().find(|flight| flight.digest == digest)
         {
-            return Some(flight);
+            let early = || self.of_kind(address).rev().find(|other| other.is_early && other.digest == digest);
+            return if flight.packet.is_some() { Some(flight) } else { early().or(Some(flight)) };
         }
         self.of_kind(address).nth(address.older as usize)
     }

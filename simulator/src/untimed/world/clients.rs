@@ -1,0 +1,113 @@
+//! The clients of a world: their calls, tries and answers.
+use std::borrow::Cow;
+
+use synod_protocol::{
+    Answer, Caller, ClientCall, ClientId, Input, Node, NodeId, Observer, PacketId, Place, What,
+};
+
+use super::{Client, World, place};
+use crate::untimed::Address;
+use crate::untimed::flights::{Content, digest};
+
+impl<N: Node, O: Observer<N>> World<N, O> {
+    pub(super) fn call(&mut self, name: ClientId, via: NodeId, request: &N::Request, arrives: bool) {
+        let client = match self.clients.get(&name).copied() {
+            Some(Client { id, number, open: Some((_, via)) }) => {
+                let caller = Caller { client: id, number, via };
+                self.emit(Place::Client(id), What::GaveUp { caller });
+                self.new_client(name)
+            }
+            Some(client) => client,
+            None => self.new_client(name),
+        };
+        let Client { id, number, .. } = client;
+        let open = Some((self.calls.len(), via));
+        self.calls.push(ClientCall {
+            client: id,
+            number: number + 1,
+            request: request.clone(),
+            called: self.now,
+            returned: None,
+            reached: false,
+        });
+        self.clients.insert(name, Client { id, number: number + 1, open });
+        self.try_at(name, via, arrives);
+    }
+
+    /// A client that gives up is replaced by one whose number has the same remainder modulo the number of nodes. Some algorithms
+    /// give each client a node by its number, and this keeps the node.
+    fn free_id(&self, name: ClientId) -> ClientId {
+        let is_free = |number: &u32| self.names.get(&ClientId(*number)).is_none();
+        (name.0..=u32::MAX).step_by(self.nodes.len().max(1)).find(is_free).map_or(name, ClientId)
+    }
+
+    /// Who makes the calls under this name in the list now. One that gives up a call is replaced by another one.
+    pub fn caller(&self, name: ClientId) -> ClientId {
+        self.clients.get(&name).map_or(name, |client| client.id)
+    }
+
+    /// Who makes the next call under this name, and how many calls it has made then. A client that still waits gives up.
+    pub(crate) fn next_call(&self, name: ClientId) -> (ClientId, u64) {
+        match self.clients.get(&name) {
+            Some(Client { id, number, open: None }) => (*id, number + 1),
+            _ => (self.free_id(name), 1),
+        }
+    }
+
+    /// The node that a client asked last for what it still waits for.
+    pub(crate) fn asked_last(&self, name: ClientId) -> Option<NodeId> {
+        self.clients.get(&name)?.open.map(|(_, via)| via)
+    }
+
+    fn new_client(&mut self, name: ClientId) -> Client {
+        let id = self.free_id(name);
+        self.names.insert(id, name);
+        Client { id, number: 0, open: None }
+    }
+
+    pub(super) fn try_at(&mut self, name: ClientId, via: NodeId, arrives: bool) {
+        let Some(Client { id, number, open: Some((call, asked_last)) }) = self.clients.get_mut(&name) else {
+            return;
+        };
+        *asked_last = via;
+        let caller = Caller { client: *id, number: *number, via };
+        let request = self.calls[*call].request.clone();
+        let packet = self.new_packet();
+        let what = What::Called { packet, caller, request: Cow::Borrowed(&request) };
+        self.emit(Place::Client(caller.client), what);
+        let input = Input::Request(caller, request);
+        let is_up = self.nodes[place(via)].is_some();
+        if arrives && is_up {
+            self.reached(&input);
+            self.handle(via, Some(packet), &input);
+        } else {
+            let digest = digest(&input);
+            let link = (Place::Client(name), Place::Node(via));
+            self.flights.add(link, Address::REQUEST, digest, Some(packet), Content::Input(input));
+        }
+    }
+
+    /// A copy of a request has arrived at a node, so that its call may take effect.
+    pub(super) fn reached(&mut self, input: &Input<N>) {
+        let Input::Request(caller, _) = input else { return };
+        let is_this =
+            |call: &&mut ClientCall<N>| (call.client, call.number) == (caller.client, caller.number);
+        if let Some(call) = self.calls.iter_mut().rev().find(is_this) {
+            call.reached = true;
+        }
+    }
+
+    pub(super) fn returned(
+        &mut self,
+        name: ClientId,
+        packet: PacketId,
+        caller: Caller,
+        response: N::Response,
+    ) {
+        let Some(client) = self.clients.get_mut(&name) else { return };
+        let Some((call, _)) = client.open.take() else { return };
+        self.calls[call].returned = Some((self.now, response.clone()));
+        let answer = Cow::Owned(Answer::Done(response));
+        self.emit(Place::Client(caller.client), What::Returned { packet, caller, answer });
+    }
+}
