@@ -2,7 +2,7 @@
 #[cfg(feature = "algorithms")]
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 
-use crate::{Entry, raft::Raft};
+use crate::{Entry, raft::FullRaft};
 #[cfg(feature = "algorithms")]
 use crate::{
     atomic_commit::Commit,
@@ -15,10 +15,10 @@ use crate::{
     paxos::Paxos,
 };
 
-const RAFT: Entry = Entry::of::<Raft>("a replicated log with a strong leader (Ongaro & Ousterhout 2014)")
-    .held_to_spec::<Raft>()
-    .compared::<Raft>()
-    .explored::<Raft>();
+const RAFT: Entry = Entry::of::<FullRaft>("a replicated log with a strong leader (Ongaro & Ousterhout 2014)")
+    .held_to_spec::<FullRaft>()
+    .compared::<FullRaft>()
+    .explored::<FullRaft>();
 
 /// The algorithms of a program that was built with the feature `raft` only.
 #[cfg(not(feature = "algorithms"))]

@@ -24,15 +24,16 @@ use core::{mem, time::Duration};
 use synod_protocol::{Effects, NodeId, StateMachine};
 
 use crate::{
-    Raft, Term,
+    Server, Term,
     event::{RaftEvent, Refusal, Why},
     message::{Body, LastLog},
     node::{Role, Timer},
     record::Record,
+    replication::Leadership,
 };
 
 /// Asking for votes.
-impl<S: StateMachine> Raft<S> {
+impl<S: StateMachine> Server<S> {
     /// The leader was not heard for the shortest election timeout: this server would help to replace it
     /// now, and after a random while tries itself. Both spans together are the paper's election timeout.
     ///
@@ -41,7 +42,8 @@ impl<S: StateMachine> Raft<S> {
         let Role::Follower { leader: Some(leader) } = self.role else { return };
         out.note(RaftEvent::LostLeader { term: self.current_term(), leader });
         self.role = Role::Follower { leader: None };
-        let timeout = &self.config.election_timeout;
+        self.redirect_follower_reads(out);
+        let timeout = &self.settings.election_timeout;
         out.set_timer(Timer::Election, Duration::ZERO..timeout.end - timeout.start);
     }
 
@@ -53,12 +55,15 @@ impl<S: StateMachine> Raft<S> {
         if self.is_leader() {
             return;
         }
+        if !self.may_campaign() {
+            return out.set_timer(Timer::Election, self.settings.election_timeout.clone());
+        }
         out.note(RaftEvent::BecamePreCandidate { term: self.current_term() });
         self.role = Role::PreCandidate { granted: BTreeSet::from([self.id]) };
         self.campaigns = self.campaigns.saturating_add(1);
         // "If election timeout elapses: start new election": also when this question gets no answer.
-        out.set_timer(Timer::Election, self.config.election_timeout.clone());
-        for peer in self.peers() {
+        out.set_timer(Timer::Election, self.settings.election_timeout.clone());
+        for peer in self.other_voters() {
             self.send(peer, Body::pre_vote(self.campaigns, self.log().last()), out);
         }
         self.count_votes(out);
@@ -68,16 +73,20 @@ impl<S: StateMachine> Raft<S> {
     /// timer, send RequestVote RPCs to all other servers."
     ///
     /// Spec: Raft!StartElection · §5.2
-    fn start_election(&mut self, out: &mut Effects<Self>) {
+    pub(crate) fn start_election(
+        &mut self,
+        request: fn(LastLog) -> Body<S::Command>,
+        out: &mut Effects<Self>,
+    ) {
         // There is no later term: it follows, votes and asks, and stands for election no more.
         let Some(term) = self.current_term().next() else { return out.note(RaftEvent::OutOfTerms) };
         out.note(RaftEvent::BecameCandidate { term });
         self.persistent.write(Record::Vote { current_term: term, voted_for: Some(self.id) }, out);
         self.campaigns = 0;
         self.role = Role::Candidate { granted: BTreeSet::from([self.id]) };
-        out.set_timer(Timer::Election, self.config.election_timeout.clone());
-        for peer in self.peers() {
-            self.send(peer, Body::RequestVote(self.log().last()), out);
+        out.set_timer(Timer::Election, self.back_off());
+        for peer in self.other_voters() {
+            self.send(peer, request(self.log().last()), out);
         }
         self.count_votes(out);
     }
@@ -85,10 +94,10 @@ impl<S: StateMachine> Raft<S> {
     /// Goes one step further if a quorum said yes.
     fn count_votes(&mut self, out: &mut Effects<Self>) {
         match &self.role {
-            Role::PreCandidate { granted } if self.quorum.reached(|member| granted.contains(&member)) => {
-                self.start_election(out);
+            Role::PreCandidate { granted } if self.members.is_quorum(|member| granted.contains(&member)) => {
+                self.start_election(Body::RequestVote, out);
             }
-            Role::Candidate { granted } if self.quorum.reached(|member| granted.contains(&member)) => {
+            Role::Candidate { granted } if self.members.is_quorum(|member| granted.contains(&member)) => {
                 self.become_leader(out);
             }
             _ => {}
@@ -147,7 +156,7 @@ impl<S: StateMachine> Raft<S> {
 }
 
 /// Giving votes.
-impl<S: StateMachine> Raft<S> {
+impl<S: StateMachine> Server<S> {
     /// A vote without obligation: nothing is stored and no timer is touched, so that a server which can
     /// never win cannot keep others from trying.
     ///
@@ -165,9 +174,11 @@ impl<S: StateMachine> Raft<S> {
     ) {
         // A leader that restarts may be helped by those who still believe in it.
         let hears_another_leader = self.leader().is_some_and(|leader| leader != from);
-        let granted = term == self.current_term() && !hears_another_leader && self.is_up_to_date(last_log);
+        let is_bound = self.is_bound_by_lease(out);
+        let granted =
+            term == self.current_term() && !hears_another_leader && !is_bound && self.is_up_to_date(last_log);
         let leader = self.leader().filter(|_| hears_another_leader);
-        let why = Why((!granted).then(|| self.refusal(term, None, leader)));
+        let why = Why((!granted).then(|| self.refusal(term, None, leader, is_bound)));
         out.note(RaftEvent::PreVoted { term: self.current_term(), candidate: from, granted, why });
         self.send(from, Body::pre_vote_reply(campaign, granted), out);
     }
@@ -181,14 +192,20 @@ impl<S: StateMachine> Raft<S> {
         from: NodeId,
         term: Term,
         last_log: LastLog,
+        is_successor: bool,
         out: &mut Effects<Self>,
     ) {
         let current_term = self.current_term();
+        let is_bound = !is_successor && self.is_bound_by_lease(out);
         let free = self.voted_for().is_none_or(|candidate| candidate == from);
         // A server that knows the leader of this very term knows as well that this election is over.
-        let granted = term == current_term && free && self.leader().is_none() && self.is_up_to_date(last_log);
+        let granted = term == current_term
+            && free
+            && self.leader().is_none()
+            && !is_bound
+            && self.is_up_to_date(last_log);
         let other = self.voted_for().filter(|_| !free);
-        let why = Why((!granted).then(|| self.refusal(term, other, self.leader())));
+        let why = Why((!granted).then(|| self.refusal(term, other, self.leader(), is_bound)));
         out.note(RaftEvent::Voted { term: current_term, candidate: from, granted, why });
         if granted {
             if self.voted_for().is_none() {
@@ -197,35 +214,49 @@ impl<S: StateMachine> Raft<S> {
             }
             self.become_follower(None, out);
             // "… without receiving AppendEntries RPC from current leader or granting vote to candidate".
-            out.set_timer(Timer::Election, self.config.election_timeout.clone());
+            out.set_timer(Timer::Election, self.back_off());
         }
         self.send(from, Body::RequestVoteReply { granted }, out);
     }
 
     /// The first reason to refuse a vote, for who watches: the server voted for that other candidate, or hears that leader, or it
-    /// has more in its log.
-    fn refusal(&self, term: Term, other: Option<NodeId>, leader: Option<NodeId>) -> Refusal {
+    /// is bound by a lease, or has more in its log.
+    fn refusal(&self, term: Term, other: Option<NodeId>, leader: Option<NodeId>, is_bound: bool) -> Refusal {
         match (other, leader) {
             _ if term != self.current_term() => Refusal::LaterTerm(self.current_term()),
             (Some(other), _) => Refusal::VotedFor(other),
             (None, Some(leader)) => Refusal::Follows(leader),
+            (None, None) if is_bound => Refusal::Lease,
             (None, None) => Refusal::NewerLog,
         }
     }
 
     /// Is a log that ends like this at least as up-to-date as ours (§5.4.1)? The restriction that makes
     /// Leader Completeness hold: a majority stores each committed entry, a majority votes, and they share
-    /// a server, which does not vote for less than it has.
+    /// a server, which does not vote for less than it has, or had on a disk that it lost (`rejoin.rs`).
     fn is_up_to_date(&self, last_log: LastLog) -> bool {
-        last_log >= self.log().last()
+        last_log >= self.log().last() && Some(last_log) >= self.log().floor()
     }
 }
 
 /// Following, and ceasing to lead.
-impl<S: StateMachine> Raft<S> {
+impl<S: StateMachine> Server<S> {
+    /// A message shows that its sender leads the current term.
+    pub(crate) fn follow(&mut self, leader: NodeId, out: &mut Effects<Self>) {
+        assert!(
+            !self.is_leader(),
+            "Election Safety: {leader} and {} both lead term {}",
+            self.id,
+            self.current_term()
+        );
+        self.backoffs = 0;
+        self.promise_lease(out);
+        self.become_follower(Some(leader), out);
+    }
+
     /// Follows the leader of the current term, or nobody. Sets the timers as [`Timer`] says.
     pub(crate) fn become_follower(&mut self, leader: Option<NodeId>, out: &mut Effects<Self>) {
-        let contact = self.config.election_timeout.start;
+        let contact = self.settings.election_timeout.start;
         // Mostly it hears its leader once more, and nothing changes but the timer.
         if matches!(self.role, Role::Follower { leader: known @ Some(_) } if known == leader) {
             return out.set_timer(Timer::LeaderContact, contact..contact);
@@ -235,9 +266,7 @@ impl<S: StateMachine> Raft<S> {
         match before {
             Role::Leader(leadership) => {
                 election_is_armed = false;
-                out.cancel_timer(Timer::Heartbeat);
-                out.cancel_timer(Timer::CheckQuorum);
-                leadership.reads.redirect(leader, out);
+                self.end_leadership(*leadership, out);
             }
             Role::Follower { leader: Some(_) } => {
                 election_is_armed = false;
@@ -254,7 +283,23 @@ impl<S: StateMachine> Raft<S> {
         if leader.is_some() {
             out.set_timer(Timer::LeaderContact, contact..contact);
         } else if !election_is_armed {
-            out.set_timer(Timer::Election, self.config.election_timeout.clone());
+            out.set_timer(Timer::Election, self.settings.election_timeout.clone());
+        }
+    }
+
+    /// Stops the leader's timers, and sends on those who wait for anything but a write. A write may still be committed.
+    fn end_leadership(&self, leadership: Leadership<S::Command>, out: &mut Effects<Self>) {
+        out.cancel_timer(Timer::Heartbeat);
+        out.cancel_timer(Timer::CheckQuorum);
+        if self.settings.session_timeout.is_some() {
+            out.cancel_timer(Timer::Sessions);
+        }
+        leadership.reads.redirect(self.leader(), out);
+        if let Some(change) = leadership.change {
+            change.abandon(out);
+        }
+        if let Some(transfer) = leadership.transfer {
+            transfer.hand_on(out);
         }
     }
 
@@ -267,9 +312,11 @@ impl<S: StateMachine> Raft<S> {
         let me = self.id;
         let Role::Leader(leadership) = &mut self.role else { return };
         let heard = |member| leadership.followers.get(member).is_some_and(|progress| progress.heard);
-        if self.quorum.reached(|member| member == me || heard(member)) {
+        if self.members.is_quorum(|member| member == me || heard(member)) {
             leadership.followers.iter_mut().for_each(|progress| progress.heard = false);
             self.arm_check_quorum(out);
+            self.move_catch_up_target();
+            self.check_own_disk(out);
         } else {
             out.note(RaftEvent::LostQuorum { term });
             self.become_follower(None, out);
@@ -277,7 +324,7 @@ impl<S: StateMachine> Raft<S> {
     }
 
     pub(crate) fn arm_check_quorum(&self, out: &mut Effects<Self>) {
-        let longest = self.config.election_timeout.end;
+        let longest = self.settings.election_timeout.end;
         out.set_timer(Timer::CheckQuorum, longest..longest);
     }
 }

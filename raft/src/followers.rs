@@ -3,17 +3,23 @@ use alloc::{collections::VecDeque, vec::Vec};
 
 use synod_protocol::{Names, NodeId, Renamed};
 
-use crate::Index;
+use crate::{Index, Settings, install::Sending, settings::reaches};
 
 /// What the leader knows of each follower, by name. A list: clusters are small, and each reply asks.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Followers(Vec<(NodeId, Progress)>);
 
 impl Followers {
-    pub(crate) fn new(peers: impl Iterator<Item = NodeId>, last_index: Index) -> Self {
-        let mut followers: Vec<_> = peers.map(|peer| (peer, Progress::new(last_index))).collect();
-        followers.sort_unstable_by_key(|(peer, _)| *peer);
-        Followers(followers)
+    /// Adds those of the servers that are neither followers already nor the leader, and returns them.
+    pub(crate) fn add(&mut self, mut servers: Vec<NodeId>, leader: NodeId, last_index: Index) -> Vec<NodeId> {
+        servers.retain(|server| *server != leader && self.get(*server).is_none());
+        self.0.extend(servers.iter().map(|server| (*server, Progress::new(last_index))));
+        self.0.sort_unstable_by_key(|(peer, _)| *peer);
+        servers
+    }
+
+    pub(crate) fn keep_only(&mut self, members: &[NodeId]) {
+        self.0.retain(|(peer, _)| members.contains(peer));
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -32,6 +38,14 @@ impl Followers {
         self.0.iter().find(|(peer, _)| *peer == follower).map(|(_, progress)| progress)
     }
 
+    pub(crate) fn get_mut(&mut self, follower: NodeId) -> Option<&mut Progress> {
+        self.0.iter_mut().find(|(peer, _)| *peer == follower).map(|(_, progress)| progress)
+    }
+
+    pub(crate) fn match_index(&self, follower: NodeId) -> Index {
+        self.get(follower).map_or(Index::ZERO, |progress| progress.match_index)
+    }
+
     pub(crate) fn place_of(&self, follower: NodeId) -> Option<usize> {
         self.0.iter().position(|(peer, _)| *peer == follower)
     }
@@ -44,8 +58,13 @@ impl Followers {
 /// The list is sorted by name, so renaming sorts it again.
 impl Renamed for Followers {
     fn renamed(&self, names: &Names) -> Self {
-        let mut followers: Vec<_> =
-            self.0.iter().map(|(peer, progress)| (names.of(*peer), progress.clone())).collect();
+        let mut followers: Vec<_> = self
+            .0
+            .iter()
+            .map(|(peer, progress)| {
+                (names.of(*peer), Progress { sending: progress.sending.renamed(names), ..progress.clone() })
+            })
+            .collect();
         followers.sort_unstable_by_key(|(peer, _)| *peer);
         Followers(followers)
     }
@@ -54,7 +73,7 @@ impl Renamed for Followers {
 /// What the leader knows of one follower's log.
 ///
 /// 1. `match_index < next_index`: nothing that is known to be there is sent again.
-/// 2. `match_index` never decreases within a term: a late reply takes nothing back.
+/// 2. `match_index` never decreases within a term: a late reply takes nothing back. Only a lost disk does.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Progress {
     /// "Index of highest log entry known to be replicated on server."
@@ -64,14 +83,16 @@ pub(crate) struct Progress {
     pub(crate) next_index: Index,
     /// Is it still open where the logs part? Then one message at a time is sent, and `next_index` stays.
     pub(crate) probing: bool,
-    /// The last index of each AppendEntries with entries that was not answered yet. None is below the one before it.
-    pub(crate) in_flight: VecDeque<Index>,
+    /// The last index and the bytes of each AppendEntries with entries that was not answered yet, in ascending order.
+    pub(crate) in_flight: VecDeque<(Index, usize)>,
     /// A heartbeat interval began with something in flight, and nothing was acknowledged since.
     pub(crate) stalled: bool,
     /// It answered since the last check of the quorum.
     pub(crate) heard: bool,
     /// The latest round that it confirmed.
     pub(crate) round: u64,
+    /// The snapshot that it is being sent, because the leader has dropped what it lacks.
+    pub(crate) sending: Option<Sending>,
 }
 
 impl Progress {
@@ -85,7 +106,20 @@ impl Progress {
             stalled: false,
             heard: false,
             round: 0,
+            sending: None,
         }
+    }
+
+    /// Says whether one more message with entries may be on its way.
+    pub(crate) fn has_room(&self, settings: &Settings) -> bool {
+        self.in_flight.len() < if self.probing { 1 } else { settings.max_appends_in_flight }
+            && !reaches(self.in_flight.iter().map(|(_, bytes)| bytes).sum(), settings.max_bytes_in_flight)
+    }
+
+    /// It took this server for the leader of its term, in this round.
+    pub(crate) fn confirmed(&mut self, round: u64) {
+        self.heard = true;
+        self.round = self.round.max(round);
     }
 
     /// Its log agrees with the leader's up to here.
@@ -93,13 +127,16 @@ impl Progress {
         if index > self.match_index {
             self.match_index = index;
             self.stalled = false;
+            self.sending = None;
         }
         if index >= self.match_index {
-            self.probing = false;
-            self.next_index = self.next_index.max(index.next());
-            while self.in_flight.front().is_some_and(|&last| last <= index) {
-                self.in_flight.pop_front();
+            // The probe has arrived, or is sent again now: `next_index` has not moved past it.
+            if core::mem::take(&mut self.probing) {
+                self.in_flight.clear();
+                self.stalled = false;
             }
+            self.next_index = self.next_index.max(index.next());
+            while self.in_flight.pop_front_if(|(last, _)| *last <= index).is_some() {}
         }
     }
 
@@ -107,6 +144,7 @@ impl Progress {
     pub(crate) fn probe_from(&mut self, next_index: Index) {
         self.next_index = next_index.max(self.match_index.next());
         self.probing = true;
+        self.sending = None;
         self.in_flight.clear();
         self.stalled = false;
     }

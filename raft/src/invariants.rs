@@ -1,12 +1,13 @@
 //! Figure 3: "Raft guarantees that each of these properties is true at all times."
 //!
 //! Here as five functions over the states of all servers at one moment. What a moment does not show,
-//! because it happened earlier or on a server that is down, [`crate::Watch`] remembers.
+//! because it happened earlier or on a server that is down, [`crate::Watch`] remembers. Of entries that a
+//! snapshot has replaced, the state that they led to is compared.
 use alloc::{format, vec::Vec};
 
 use synod_protocol::{Nodes, StateMachine, Violation};
 
-use crate::{Index, Raft};
+use crate::{AsServer, Index, Server};
 
 pub mod name {
     pub const ELECTION_SAFETY: &str = "Election Safety";
@@ -31,8 +32,8 @@ pub type Checked = Result<(), Violation>;
 ///
 /// # Errors
 /// The first that does not hold.
-pub fn check<S: StateMachine>(nodes: Nodes<'_, Raft<S>>) -> Checked {
-    let nodes: Vec<&Raft<S>> = nodes.iter().map(|(_, node)| node).collect();
+pub fn check<S: StateMachine>(nodes: Nodes<'_, impl AsServer<S>>) -> Checked {
+    let nodes: Vec<&Server<S>> = nodes.iter().map(|(_, node)| node.server()).collect();
     for (position, a) in nodes.iter().enumerate() {
         for b in &nodes[position + 1..] {
             election_safety(a, b)?;
@@ -49,7 +50,7 @@ pub fn check<S: StateMachine>(nodes: Nodes<'_, Raft<S>>) -> Checked {
 ///
 /// # Errors
 /// Both lead the same term.
-pub fn election_safety<S: StateMachine>(a: &Raft<S>, b: &Raft<S>) -> Checked {
+pub fn election_safety<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     if a.is_leader() && b.is_leader() && a.current_term() == b.current_term() {
         let story = format!("{} and {} both lead term {}", a.id(), b.id(), a.current_term());
         return Err(Violation::new(name::ELECTION_SAFETY, story));
@@ -61,11 +62,11 @@ pub fn election_safety<S: StateMachine>(a: &Raft<S>, b: &Raft<S>) -> Checked {
 ///
 /// # Errors
 /// A server that led a term before and after a step lost or changed an entry in it.
-pub fn leader_append_only<S: StateMachine>(before: &Raft<S>, after: &Raft<S>) -> Checked {
+pub fn leader_append_only<S: StateMachine>(before: &Server<S>, after: &Server<S>) -> Checked {
     let stayed_leader =
         before.is_leader() && after.is_leader() && before.current_term() == after.current_term();
-    let up_to = before.log().last_index();
-    if stayed_leader && after.log().slice(Index::ZERO, up_to) != before.log().slice(Index::ZERO, up_to) {
+    let (base, up_to) = (later_base(before, after), before.log().last_index());
+    if stayed_leader && after.log().slice(base, up_to) != before.log().slice(base, up_to) {
         let story = format!("{} changed its log while it led term {}", after.id(), after.current_term());
         return Err(Violation::new(name::LEADER_APPEND_ONLY, story));
     }
@@ -77,12 +78,14 @@ pub fn leader_append_only<S: StateMachine>(before: &Raft<S>, after: &Raft<S>) ->
 ///
 /// # Errors
 /// If the logs have such an entry, and differ in it or before it.
-pub fn log_matching<S: StateMachine>(a: &Raft<S>, b: &Raft<S>) -> Checked {
+pub fn log_matching<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     let shared = a.log().last_index().min(b.log().last_index());
-    let last_same = (1..=shared.0).rev().map(Index).find(|&index| a.log().term(index) == b.log().term(index));
+    let base = later_base(a, b);
+    let last_same =
+        (base.next().0..=shared.0).rev().map(Index).find(|&index| a.log().term(index) == b.log().term(index));
     let Some(last_same) = last_same else { return Ok(()) };
-    let both = a.log().slice(Index::ZERO, last_same).iter().zip(b.log().slice(Index::ZERO, last_same));
-    for ((ours, theirs), position) in both.zip(1..) {
+    let both = a.log().slice(base, last_same).iter().zip(b.log().slice(base, last_same));
+    for ((ours, theirs), position) in both.zip(base.next().0..) {
         if ours != theirs {
             let story = format!(
                 "{} and {} agree on the term at index {last_same} and differ at index {position}: {ours:?}, {theirs:?}",
@@ -101,12 +104,13 @@ pub fn log_matching<S: StateMachine>(a: &Raft<S>, b: &Raft<S>) -> Checked {
 ///
 /// # Errors
 /// The leader lacks such an entry.
-pub fn leader_completeness<S: StateMachine>(leader: &Raft<S>, other: &Raft<S>) -> Checked {
+pub fn leader_completeness<S: StateMachine>(leader: &Server<S>, other: &Server<S>) -> Checked {
     if !leader.is_leader() || other.current_term() > leader.current_term() {
         return Ok(());
     }
-    let committed = other.log().slice(Index::ZERO, other.commit_index());
-    for (entry, position) in committed.iter().zip(1..) {
+    let base = later_base(leader, other);
+    let committed = other.log().slice(base, other.commit_index());
+    for (entry, position) in committed.iter().zip(base.next().0..) {
         if leader.log().get(Index(position)) != Some(entry) {
             let story = format!(
                 "{} leads term {} without entry {position} of term {}, which {} knows to be committed",
@@ -127,20 +131,27 @@ pub fn leader_completeness<S: StateMachine>(leader: &Raft<S>, other: &Raft<S>) -
 ///
 /// # Errors
 /// They applied different entries, or came to different states.
-pub fn state_machine_safety<S: StateMachine>(a: &Raft<S>, b: &Raft<S>) -> Checked {
+pub fn state_machine_safety<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     let both = a.commit_index().min(b.commit_index());
-    let applied = a.log().slice(Index::ZERO, both).iter().zip(b.log().slice(Index::ZERO, both));
-    for ((ours, theirs), position) in applied.zip(1..) {
+    let base = later_base(a, b);
+    let applied = a.log().slice(base, both).iter().zip(b.log().slice(base, both));
+    for ((ours, theirs), position) in applied.zip(base.next().0..) {
         if ours != theirs {
             let story =
                 format!("at index {position}, {} applied {ours:?} and {} applied {theirs:?}", a.id(), b.id());
             return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
         }
     }
-    if a.commit_index() == b.commit_index() && a.replicated() != b.replicated() {
+    if a.last_applied() == b.last_applied() && (a.replicated(), &a.expiry) != (b.replicated(), &b.expiry) {
+        let both = a.last_applied();
         let story =
             format!("{} and {} applied the same {both} entries and differ in their states", a.id(), b.id());
         return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
     }
     Ok(())
+}
+
+/// The index after which neither log has dropped entries.
+fn later_base<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Index {
+    a.log().base().max(b.log().base())
 }

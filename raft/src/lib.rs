@@ -26,7 +26,7 @@
 //! # How it works
 //!
 //! 1. **Terms** are a logical clock (§5.1). Each message carries its sender's; whoever sees a later one
-//!    than its own takes it over and follows. One function does that for all messages: `Raft::on_message`.
+//!    than its own takes it over and follows. One function does that for all messages: `Server::on_message`.
 //! 2. **One leader a term** (§5.2): a server votes once in a term, on disk before it answers, and a
 //!    candidate needs a majority. Before it begins a new term it asks whether it could win (pre-vote), so
 //!    that nobody disturbs a leader who works. Only answers to its latest question count.
@@ -51,12 +51,16 @@
 //! | 4 | Leader Completeness | what is committed is in the log of every later leader |
 //! | 5 | State Machine Safety | no two servers apply different entries at an index |
 //!
+//! # Beyond Figure 2
+//!
+//! [`Raft`] has fixed members and keeps its whole log. It wraps [`Server`], which is the type for a cluster that runs for long: its
+//! [`Settings`] add snapshots, early sends for slow disks, leases, follower reads, limits and expiring sessions, and its [`Request`]s
+//! change the members and transfer the leadership. Each of these has a file of its own, which a first reading can pass over.
+//!
 //! # What is left out
 //!
-//! Membership changes (§6) and snapshots (§7) have no room yet: the members are fixed, and the log grows
-//! for ever. Sessions do not expire (dissertation §6.3). There is no leadership transfer (dissertation
-//! §3.10), no lease for reads (§6.4.1: it needs a clock), and the leader writes to its disk before it
-//! replicates, not beside it (§10.2.1).
+//! Witnesses, priorities in elections, and forwarding of writes. The state is held in memory, and a snapshot is written or read
+//! in one step.
 #![no_std]
 extern crate alloc;
 
@@ -76,21 +80,53 @@ mod config;
 pub use config::{Config, ConfigError};
 
 mod node;
-pub use node::{Raft, Timer};
+pub use node::{Server, Timer};
 
 mod election;
 mod followers;
 mod replication;
+mod heartbeat;
 mod commit;
-mod restart;
 
 mod client;
 mod read;
 
+mod fixed;
+pub use fixed::{AsServer, Raft};
+
+// Beyond Figure 2.
+mod settings;
+pub use settings::{Settings, SettingsError};
+
+mod request;
+pub use request::{Denial, Request, Response};
+
+mod slow_disk;
+
+mod snapshot;
+pub use snapshot::{Snapshot, SnapshotHead};
+
+mod install;
+pub use install::Chunk;
+
+mod members;
+pub use members::Members;
+
+mod membership;
+mod rejoin;
+mod transfer;
+mod lease;
+mod follower_read;
+mod sessions;
+
+// For those who watch and check.
 mod renamed;
 
 mod event;
-pub use event::{RaftEvent, Refusal, View, Why};
+pub use event::{RaftEvent, Refusal, SnapshotRefusal, Why};
+
+mod view;
+pub use view::{Status, View};
 
 mod words;
 

@@ -1,13 +1,13 @@
-//! What servers say to each other: the RPCs of Figure 2 as messages, and pre-vote.
+//! What servers say to each other: the RPCs of Figure 2 as messages first, then those that go beyond it.
 //!
 //! Each message carries its sender's current term, so that the rule for all servers (§5.1) needs to know
 //! no message. A request and its reply are two messages; nobody waits for either.
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Data, Message};
+use synod_protocol::{Caller, Data, Message, Shared};
 
-use crate::{Entry, Index, Term};
+use crate::{Chunk, Entry, Index, Term};
 
 /// A message of Raft, from a server whose current term is `term`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -49,6 +49,49 @@ pub enum Body<C> {
         campaign: u64,
         granted: bool,
     },
+    /// A heartbeat that asks nothing about the log. A follower that has the entry `committed` may apply it.
+    Heartbeat {
+        committed: LastLog,
+        round: u64,
+    },
+    HeartbeatReply {
+        round: u64,
+    },
+    /// From a leader to itself: when it arrives, the leader's log is durable up to here.
+    Stored {
+        index: Index,
+    },
+    /// Figure 13. A chunk without data asks how much the follower has.
+    InstallSnapshot(Chunk),
+    /// The follower has `received` bytes of the snapshot up to `index`. `end` is that of the chunk, given back.
+    InstallSnapshotReply {
+        index: Index,
+        end: usize,
+        received: usize,
+    },
+    /// The leader names the receiver as its successor (dissertation §3.10).
+    TimeoutNow,
+    /// The successor's [`Body::RequestVote`]. No lease binds its voters.
+    RequestVoteAsSuccessor(LastLog),
+    /// A follower asks how much it has to apply before it answers this read (dissertation §6.4).
+    ReadIndex {
+        caller: Caller,
+        command: Shared<C>,
+    },
+    ReadIndexReply {
+        caller: Caller,
+        command: Shared<C>,
+        committed: LastLog,
+    },
+    /// The sender's disk was replaced, for the `disk`th time.
+    Join {
+        disk: u64,
+    },
+    /// The leader has committed the entry `floor` of its term since it heard of that disk.
+    Admit {
+        disk: u64,
+        floor: Index,
+    },
 }
 
 impl<C> Body<C> {
@@ -69,11 +112,11 @@ impl<C> Body<C> {
     }
 }
 
-/// Where the candidate's log ends, for the up-to-date check (§5.4.1).
+/// Where a log ends, or a beginning of it. A candidate's is for the up-to-date check (§5.4.1).
 ///
 /// It compares as the check does: "If the logs have last entries with different terms, then the log with
 /// the later term is more up-to-date. If the logs end with the same term, then whichever log is longer".
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LastLog {
     // The derived order compares the term first: keep it first.
     pub last_log_term: Term,
@@ -117,10 +160,20 @@ impl<C: Data> Message for RaftMessage<C> {
         match &self.body {
             Body::PreVote(_) | Body::PreVoteAgain { .. } => "PreVote",
             Body::PreVoteReply { .. } | Body::PreVoteAgainReply { .. } => "PreVoteReply",
-            Body::RequestVote(_) => "RequestVote",
+            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) => "RequestVote",
             Body::RequestVoteReply { .. } => "RequestVoteReply",
             Body::AppendEntries(_) => "AppendEntries",
             Body::AppendEntriesReply { .. } => "AppendEntriesReply",
+            Body::Heartbeat { .. } => "Heartbeat",
+            Body::HeartbeatReply { .. } => "HeartbeatReply",
+            Body::Stored { .. } => "Stored",
+            Body::InstallSnapshot(_) => "InstallSnapshot",
+            Body::InstallSnapshotReply { .. } => "InstallSnapshotReply",
+            Body::TimeoutNow => "TimeoutNow",
+            Body::ReadIndex { .. } => "ReadIndex",
+            Body::ReadIndexReply { .. } => "ReadIndexReply",
+            Body::Join { .. } => "Join",
+            Body::Admit { .. } => "Admit",
         }
     }
 }

@@ -1,37 +1,50 @@
 //! One server: its state (Figure 2), the rule for all servers (§5.1), and dispatch. Nothing else.
-use alloc::collections::BTreeSet;
+use alloc::{boxed::Box, collections::BTreeSet, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Caller, Effects, Node, NodeId, Quorum, Replicated, Stable, StateMachine};
+use synod_protocol::{Caller, Effects, Node, NodeId, Replicated, Shared, Stable, StateMachine, Time};
 
 use crate::{
-    Config, Index, Log, RoleName, Term,
-    event::{RaftEvent, View},
+    Index, Log, Members, RaftEvent, Request, Response, RoleName, Settings, SnapshotRefusal, Status, Term,
+    follower_read::FollowerRead,
     message::{Body, RaftMessage},
     record::{Persistent, Record},
     replication::Leadership,
-    restart::Remembered,
+    sessions::Expiry,
 };
 
 /// A server of a cluster that replicates `S`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Raft<S: StateMachine> {
+pub struct Server<S: StateMachine> {
     pub(crate) id: NodeId,
-    pub(crate) config: Config,
-    /// The majorities of the members: for elections and for commitment.
-    pub(crate) quorum: Quorum,
+    pub(crate) settings: Shared<Settings>,
     /// Term, vote and log. Changed only by writing a record.
     pub(crate) persistent: Stable<Persistent<S::Command>>,
     pub(crate) role: Role<S::Command>,
+    /// "Index of highest log entry known to be committed." Volatile: a server that restarts learns it anew.
+    pub(crate) commit_index: Index,
+    /// "Index of highest log entry applied to state machine."
+    pub(crate) last_applied: Index,
+    /// The state machine and the sessions, after the entries up to `last_applied`.
+    pub(crate) replicated: Replicated<S>,
+
+    // The other fields go beyond Figure 2.
     /// How many campaigns this server has begun in its current term: how often it asked for pre-votes.
     pub(crate) campaigns: u64,
-    /// "Index of highest log entry known to be committed." Volatile: a server that restarts learns it
-    /// anew. It is the paper's lastApplied as well, since entries are applied in the step that commits them.
-    pub(crate) commit_index: Index,
-    /// The state machine and the sessions, after the entries up to `commit_index`.
-    pub(crate) replicated: Replicated<S>,
-    /// What it had applied before it crashed, until that is committed again.
-    pub(crate) remembered: Remembered<S>,
+    /// How often the timeout of the next election is doubled.
+    pub(crate) backoffs: u8,
+    /// The latest members in the log, or else the first ones.
+    pub(crate) members: Arc<Members>,
+    /// The members that the settings name.
+    pub(crate) first_members: Arc<Members>,
+    /// How often this server's disk was replaced.
+    pub(crate) disk: u64,
+    /// The weight of the entries that were applied since the last snapshot.
+    pub(crate) applied_bytes: usize,
+    pub(crate) expiry: Expiry,
+    /// Until then a leader's lease may rest on this server.
+    pub(crate) promised_until: Time,
+    pub(crate) follower_reads: Vec<FollowerRead<S::Command>>,
 }
 
 /// "At any given time each server is in one of three states" (§5.1); pre-vote adds one.
@@ -47,10 +60,10 @@ pub(crate) enum Role<C> {
     Candidate {
         granted: BTreeSet<NodeId>,
     },
-    Leader(Leadership<C>),
+    Leader(Box<Leadership<C>>),
 }
 
-/// A server's timers. Which are armed follows from its role:
+/// A server's timers. Which of the first four are armed follows from its role:
 ///
 /// | role | armed |
 /// |---|---|
@@ -65,60 +78,75 @@ pub enum Timer {
     Election,
     Heartbeat,
     CheckQuorum,
+    /// Fires at once, for the next piece of the committed entries.
+    Apply,
+    /// Fires at once when a snapshot is due.
+    Snapshot,
+    /// The deadline of new voters.
+    CatchUp,
+    /// The deadline of a successor.
+    Transfer,
+    /// The leader lets idle sessions expire.
+    Sessions,
 }
 
-impl<S: StateMachine> Node for Raft<S> {
-    type Config = Config;
+impl<S: StateMachine> Node for Server<S> {
+    type Config = Settings;
     type Message = RaftMessage<S::Command>;
     type Timer = Timer;
-    /// A command of the state machine. Read-only ones are answered without the log.
-    type Request = S::Command;
-    type Response = S::Output;
+    type Request = Request<S::Command>;
+    type Response = Response<S::Output>;
     type Event = RaftEvent;
     type Record = Record<S::Command>;
     type Durable = Persistent<S::Command>;
-    type View = View;
+    type View = Status;
 
     /// "When servers start up, they begin as followers" (§5.2).
     ///
     /// Spec: Raft!Restart · §5.2
-    fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
-        config
+    fn boot(id: NodeId, settings: &Settings, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
+        settings
             .validate()
             .unwrap_or_else(|error| panic!("two majorities intersect, and somebody is elected: {error}"));
-        assert!(config.members.contains(&id), "{id} must be a member of its own cluster");
-        out.set_timer(Timer::Election, config.election_timeout.clone());
-        Raft {
+        assert!(settings.knows(id), "{id} must be a member of its own cluster, or a spare");
+        out.set_timer(Timer::Election, settings.election_timeout.clone());
+        let members = Arc::new(Members::new(&settings.members, &[]));
+        let mut server = Server {
             id,
-            config: config.clone(),
-            quorum: Quorum::majority_of(&config.members),
+            settings: Shared::new(settings.clone()),
             persistent: Stable::recovered(durable),
             role: Role::Follower { leader: None },
-            campaigns: 0,
             commit_index: Index::ZERO,
+            last_applied: Index::ZERO,
             replicated: Replicated::default(),
-            remembered: Remembered::default(),
+            campaigns: 0,
+            backoffs: 0,
+            members: members.clone(),
+            first_members: members,
+            disk: out.disk(),
+            applied_bytes: 0,
+            expiry: Expiry::default(),
+            promised_until: Time::ZERO,
+            follower_reads: Vec::new(),
+        };
+        if let Some(snapshot) = server.log().snapshot() {
+            server
+                .restore(snapshot.read().expect("State Machine Safety: a server can read its own snapshot"));
         }
-    }
-
-    fn boot_again(
-        crashed: Self,
-        lost: &[Self::Record],
-        id: NodeId,
-        config: &Config,
-        durable: &Self::Durable,
-        out: &mut Effects<Self>,
-    ) -> Self {
-        let (remembered, durable) = crashed.after_crash(lost, durable);
-        Raft { remembered, ..Self::boot(id, config, durable, out) }
+        server.adopt_members();
+        server.promise_lease(out);
+        server
     }
 
     /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to
     /// follower" (§5.1); then the handler of the message, each of which knows what to do with an earlier
     /// term than its own.
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
-        if from == self.id || !self.quorum.has(from) {
-            return out.note(RaftEvent::IgnoredNonsense { from });
+        if let Some(ignored) = self.reason_to_ignore(from, &message.body) {
+            return out.note(ignored);
+        }
+        if self.is_blank() {
+            return self.on_message_while_blank(from, message, out);
         }
         let term = message.term;
         if term > self.current_term() {
@@ -133,12 +161,28 @@ impl<S: StateMachine> Node for Raft<S> {
             Body::PreVoteAgainReply { campaign, granted } => {
                 self.on_pre_vote_reply(from, term, *campaign, *granted, out);
             }
-            Body::RequestVote(last_log) => self.on_request_vote(from, term, *last_log, out),
+            Body::RequestVote(last_log) => self.on_request_vote(from, term, *last_log, false, out),
             Body::RequestVoteReply { granted } => self.on_request_vote_reply(from, term, *granted, out),
             Body::AppendEntries(append) => self.on_append_entries(from, term, append, out),
             Body::AppendEntriesReply { round, outcome } => {
                 self.on_append_entries_reply(from, term, *round, *outcome, out);
             }
+            Body::Heartbeat { committed, round } => self.on_heartbeat(from, term, *committed, *round, out),
+            Body::HeartbeatReply { round } => self.on_heartbeat_reply(from, term, *round, out),
+            Body::Stored { index } => self.on_stored(term, *index, out),
+            Body::InstallSnapshot(chunk) => self.on_install_snapshot(from, term, chunk, out),
+            Body::InstallSnapshotReply { index, end, received } => {
+                self.on_install_snapshot_reply(from, term, *index, *end, *received, out);
+            }
+            Body::TimeoutNow => self.on_timeout_now(term, out),
+            Body::RequestVoteAsSuccessor(last_log) => self.on_request_vote(from, term, *last_log, true, out),
+            Body::ReadIndex { caller, command } => self.on_read_index(from, *caller, command, out),
+            Body::ReadIndexReply { caller, command, committed } => {
+                self.on_read_index_reply(from, term, *caller, command, *committed, out);
+            }
+            Body::Join { disk } => self.on_join(from, *disk, out),
+            // This server is not blank, so it was admitted before.
+            Body::Admit { .. } => {}
         }
     }
 
@@ -148,16 +192,30 @@ impl<S: StateMachine> Node for Raft<S> {
             Timer::Election => self.start_pre_vote(out),
             Timer::Heartbeat => self.send_heartbeats(out),
             Timer::CheckQuorum => self.check_quorum(out),
+            Timer::Apply => {
+                self.apply(out);
+                self.answer_reads(out);
+            }
+            Timer::Snapshot => self.take_snapshot(out),
+            Timer::CatchUp => self.on_catch_up_timeout(out),
+            Timer::Transfer => self.on_transfer_timeout(out),
+            Timer::Sessions => self.on_session_timeout(out),
         }
     }
 
-    fn on_request(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
-        self.on_client_request(from, command, out);
+    fn on_request(&mut self, from: Caller, request: &Self::Request, out: &mut Effects<Self>) {
+        match request {
+            Request::Command(command) => self.on_client_request(from, command, out),
+            Request::ChangeMembers { voters, learners } => {
+                self.on_change_members(from, Members::new(voters, learners), out);
+            }
+            Request::TransferLeadership(to) => self.on_transfer_leadership(from, *to, out),
+        }
     }
 
-    fn view(&self) -> View {
+    fn view(&self) -> Status {
         let last = self.log().last();
-        View {
+        Status {
             role: self.role_name(),
             current_term: self.current_term(),
             voted_for: self.voted_for(),
@@ -165,19 +223,25 @@ impl<S: StateMachine> Node for Raft<S> {
             last_log_index: last.last_log_index,
             last_log_term: last.last_log_term,
             commit_index: self.commit_index,
+            snapshot_index: self.log().snapshot().map(|snapshot| snapshot.index()),
+            members: (self.members != self.first_members).then(|| self.members.clone()),
         }
     }
 }
 
 /// The node's state, as tests and checkers read it.
-impl<S: StateMachine> Raft<S> {
+impl<S: StateMachine> Server<S> {
     pub fn id(&self) -> NodeId {
         self.id
     }
 
     /// The servers whose word it needs to be elected, to commit and to answer a read.
-    pub fn quorum(&self) -> &Quorum {
-        &self.quorum
+    pub fn members(&self) -> &Members {
+        &self.members
+    }
+
+    pub fn settings(&self) -> &Settings {
+        &self.settings
     }
 
     pub fn current_term(&self) -> Term {
@@ -196,7 +260,11 @@ impl<S: StateMachine> Raft<S> {
         self.commit_index
     }
 
-    /// The state machine, after the entries up to the commit index.
+    pub fn last_applied(&self) -> Index {
+        self.last_applied
+    }
+
+    /// The state machine, after the entries that were applied.
     pub fn state_machine(&self) -> &S {
         self.replicated.state_machine()
     }
@@ -230,11 +298,33 @@ impl<S: StateMachine> Raft<S> {
 }
 
 /// What every handler uses.
-impl<S: StateMachine> Raft<S> {
-    /// The other members.
-    pub(crate) fn peers(&self) -> impl Iterator<Item = NodeId> + use<S> {
-        let me = self.id;
-        self.quorum.each().filter(move |&member| member != me)
+impl<S: StateMachine> Server<S> {
+    pub(crate) fn other_voters(&self) -> impl Iterator<Item = NodeId> {
+        self.members.all().into_iter().filter(|&member| member != self.id && self.members.votes(member))
+    }
+
+    pub(crate) fn is_only_voter(&self) -> bool {
+        self.members.voters() == [self.id] && !self.members.is_joint()
+    }
+
+    pub(crate) fn is_only_server(&self) -> bool {
+        self.settings.members.len() + self.settings.spares.len() == 1
+    }
+
+    /// Not even the term counts of a message from a stranger or from another cluster. Who is a member does not matter: this server's
+    /// log may lack the change that made the sender one (dissertation §4.1).
+    fn reason_to_ignore(&self, from: NodeId, body: &Body<S::Command>) -> Option<RaftEvent> {
+        let is_to_itself = matches!(body, Body::Stored { .. });
+        match body {
+            _ if !self.settings.knows(from) || is_to_itself != (from == self.id) => {
+                Some(RaftEvent::IgnoredNonsense { from })
+            }
+            Body::InstallSnapshot(chunk) if chunk.head.cluster != self.settings.cluster => {
+                let (index, why) = (chunk.head.last.last_log_index, SnapshotRefusal::OtherCluster);
+                Some(RaftEvent::IgnoredSnapshot { from, index, why })
+            }
+            _ => None,
+        }
     }
 
     pub(crate) fn send(&self, to: NodeId, body: Body<S::Command>, out: &mut Effects<Self>) {
@@ -242,7 +332,7 @@ impl<S: StateMachine> Raft<S> {
     }
 
     /// Spec: Raft!UpdateTerm · §5.1
-    fn update_term(&mut self, term: Term, out: &mut Effects<Self>) {
+    pub(crate) fn update_term(&mut self, term: Term, out: &mut Effects<Self>) {
         out.note(RaftEvent::TermAdvanced { term });
         self.persistent.write(Record::Vote { current_term: term, voted_for: None }, out);
         self.campaigns = 0;

@@ -11,13 +11,13 @@
 //! confirms nothing; reads that come while a round is under way share the next one. Each leadership counts
 //! its rounds from 1, so a reply must also be one to this leadership: `Outcome::answers_its_own_term`.
 //!
-//! The dissertation's readIndex needs no variable: entries are applied in the step that commits them, so
-//! what is answered is never older than the commit index was when the read came.
+//! The dissertation's readIndex needs no variable: a leader answers only when it has applied all that is committed,
+//! which is no less than was committed when the read came.
 use alloc::vec::Vec;
 
 use synod_protocol::{Caller, Effects, NodeId, StateMachine};
 
-use crate::{Outcome, Raft, event::RaftEvent, followers::Progress, node::Role};
+use crate::{Outcome, Server, event::RaftEvent, node::Role, replication::Leadership};
 
 /// The reads that a leader has not answered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -42,15 +42,6 @@ impl<C> Reads<C> {
         self.round
     }
 
-    fn is_idle(&self) -> bool {
-        self.confirming.is_empty() && self.asked.is_empty()
-    }
-
-    /// For a call that does not wait yet.
-    pub(crate) fn ask(&mut self, caller: Caller, command: C) {
-        self.asked.push((caller, command));
-    }
-
     /// What this call asks, if it waits here.
     pub(crate) fn waiting(&self, caller: Caller) -> Option<&C> {
         let mut reads = self.confirming.iter().chain(&self.asked);
@@ -58,7 +49,7 @@ impl<C> Reads<C> {
     }
 
     /// None of them was carried out, so another server may.
-    pub(crate) fn redirect<S: StateMachine>(self, leader: Option<NodeId>, out: &mut Effects<Raft<S>>) {
+    pub(crate) fn redirect<S: StateMachine>(self, leader: Option<NodeId>, out: &mut Effects<Server<S>>) {
         for (caller, _) in self.confirming.into_iter().chain(self.asked) {
             out.redirect(caller, leader);
         }
@@ -82,37 +73,72 @@ impl Outcome {
     }
 }
 
-impl<S: StateMachine> Raft<S> {
+impl<C> Leadership<C> {
+    /// Says whether reads, or the lease, wait for the latest round.
+    pub(crate) fn has_open_round(&self) -> bool {
+        !self.reads.confirming.is_empty() || self.lease.asked_at.is_some()
+    }
+}
+
+impl<S: StateMachine> Server<S> {
+    /// Spec: Raft!AskRead, Raft!ReadByLease · §8, dissertation §6.4.1
+    pub(crate) fn on_read(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
+        if self.holds_lease(out) && self.last_applied == self.commit_index {
+            out.note(RaftEvent::ReadByLease {
+                term: self.current_term(),
+                client: from.client,
+                number: from.number,
+            });
+            return self.answer_read(from, command, out);
+        }
+        let Role::Leader(leadership) = &mut self.role else { return self.forward_read(from, command, out) };
+        if leadership.reads.waiting(from).is_none() {
+            leadership.reads.asked.push((from, command.clone()));
+        }
+        self.answer_reads(out);
+    }
+
     /// Answers the reads whose round was confirmed, and begins the next round if reads wait for one.
-    ///
-    /// Spec: Raft!StartRound, Raft!AnswerReads · dissertation §6.4
     pub(crate) fn answer_reads(&mut self, out: &mut Effects<Self>) {
-        // A single server confirms each round at once, hence the loop. Mostly nobody waits.
-        while let Role::Leader(leadership) = &self.role
-            && !leadership.reads.is_idle()
-        {
-            let term = self.current_term();
-            let knows_all = self.has_committed_in_its_term();
-            let Role::Leader(leadership) = &mut self.role else { return };
-            let reads = &mut leadership.reads;
-            if !reads.confirming.is_empty() {
-                let confirms = |(_, progress): &&(_, Progress)| progress.round >= reads.round;
-                let confirmed = 1 + leadership.followers.iter().filter(confirms).count();
-                if confirmed < self.quorum.size() {
+        // The only voter confirms each round at once, hence the loop.
+        while let Role::Leader(leadership) = &self.role {
+            if leadership.has_open_round() {
+                let round = leadership.reads.round;
+                let confirms = |voter| {
+                    voter == self.id || leadership.followers.get(voter).is_some_and(|it| it.round >= round)
+                };
+                if !self.members.is_quorum(confirms) || self.last_applied < self.commit_index {
                     return;
                 }
-                out.note(RaftEvent::AnsweredReads { term, reads: reads.confirming.len() as u64 });
-                for (caller, command) in reads.confirming.drain(..) {
-                    out.reply(caller, self.replicated.state_machine().query(&command));
-                }
-            }
-            if reads.asked.is_empty() || !knows_all {
+                self.finish_round(out);
+            } else if !leadership.reads.asked.is_empty() && self.has_committed_in_its_term() {
+                self.start_round(out);
+                self.ask_for_confirmation(out);
+            } else {
                 return;
             }
-            reads.round += 1;
-            reads.confirming.append(&mut reads.asked);
-            out.note(RaftEvent::StartedRound { term, round: reads.round });
-            self.ask_for_confirmation(out);
+        }
+    }
+
+    /// Spec: Raft!StartRound · dissertation §6.4
+    pub(crate) fn start_round(&mut self, out: &mut Effects<Self>) {
+        let (term, now) = (self.current_term(), self.lease_clock(out));
+        let Role::Leader(leadership) = &mut self.role else { return };
+        leadership.lease.asked_at = now;
+        let reads = &mut leadership.reads;
+        reads.round += 1;
+        reads.confirming.append(&mut reads.asked);
+        out.note(RaftEvent::StartedRound { term, round: reads.round });
+    }
+
+    /// Spec: Raft!AnswerReads · dissertation §6.4
+    fn finish_round(&mut self, out: &mut Effects<Self>) {
+        self.extend_lease();
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let confirmed = core::mem::take(&mut leadership.reads.confirming);
+        out.note(RaftEvent::AnsweredReads { term: self.current_term(), reads: confirmed.len() as u64 });
+        for (caller, command) in confirmed {
+            self.answer_read(caller, &command, out);
         }
     }
 }

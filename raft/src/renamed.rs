@@ -2,26 +2,44 @@
 //!
 //! A vote goes to whoever asks first, a tie is broken by time, and a leader looks only at how many followers have
 //! an entry. So of states that differ by the names of servers a model checker needs one.
-use synod_protocol::{Names, Renamed, StateMachine};
+//!
+//! The exception is a leader that picks its successor among equally long logs: it takes the last name. A checker with symmetry
+//! follows one of these choices.
+use alloc::{boxed::Box, sync::Arc};
+
+use synod_protocol::{Names, Renamed, Shared, StateMachine};
 
 use crate::{
-    Config, Log, Persistent, Raft, RaftMessage, Record, Timer, node::Role, read::Reads,
-    replication::Leadership,
+    Body, Chunk, Config, Entry, Payload, Persistent, RaftMessage, Record, Server, Settings, Snapshot,
+    SnapshotHead, Timer, follower_read::FollowerRead, install::Sending, node::Role, read::Reads,
+    replication::Leadership, transfer::Transfer,
 };
 
-impl<S: StateMachine> Renamed for Raft<S> {
+impl<S: StateMachine> Renamed for Server<S> {
     fn renamed(&self, names: &Names) -> Self {
-        Raft {
+        Server {
             id: names.of(self.id),
-            config: self.config.renamed(names),
-            quorum: self.quorum.renamed(names),
+            settings: Shared::new(self.settings.renamed(names)),
             persistent: self.persistent.renamed(names),
             role: self.role.renamed(names),
-            campaigns: self.campaigns,
-            commit_index: self.commit_index,
             replicated: self.replicated.clone(),
-            remembered: self.remembered.clone(),
+            members: Arc::new(self.members.renamed(names)),
+            first_members: Arc::new(self.first_members.renamed(names)),
+            expiry: self.expiry.clone(),
+            follower_reads: self.follower_reads.renamed(names),
+            ..*self
         }
+    }
+}
+
+impl Renamed for Settings {
+    fn renamed(&self, names: &Names) -> Self {
+        let mut settings = self.clone();
+        for list in [&mut settings.members, &mut settings.spares] {
+            list.iter_mut().for_each(|server| *server = names.of(*server));
+            list.sort_unstable();
+        }
+        settings
     }
 }
 
@@ -40,7 +58,7 @@ impl<C: Clone> Renamed for Role<C> {
             Role::Follower { leader } => Role::Follower { leader: leader.renamed(names) },
             Role::PreCandidate { granted } => Role::PreCandidate { granted: granted.renamed(names) },
             Role::Candidate { granted } => Role::Candidate { granted: granted.renamed(names) },
-            Role::Leader(leadership) => Role::Leader(leadership.renamed(names)),
+            Role::Leader(leadership) => Role::Leader(Box::new(leadership.renamed(names))),
         }
     }
 }
@@ -51,6 +69,13 @@ impl<C: Clone> Renamed for Leadership<C> {
             followers: self.followers.renamed(names),
             waiting: self.waiting.renamed(names),
             reads: self.reads.renamed(names),
+            own_disk: self.own_disk.clone(),
+            change: self.change.renamed(names),
+            transfer: self
+                .transfer
+                .map(|it| Transfer { to: names.of(it.to), caller: it.caller.renamed(names) }),
+            admissions: self.admissions.iter().map(|(server, it)| (names.of(*server), *it)).collect(),
+            ..*self
         }
     }
 }
@@ -71,9 +96,48 @@ impl<C: Clone> Renamed for Persistent<C> {
     }
 }
 
-impl<C: Clone> Renamed for Log<C> {
-    fn renamed(&self, _: &Names) -> Self {
-        self.clone()
+impl<C: Clone> Renamed for Entry<C> {
+    fn renamed(&self, names: &Names) -> Self {
+        match &self.payload {
+            Payload::Members(members) => {
+                Entry { term: self.term, payload: Payload::Members(Arc::new(members.renamed(names))) }
+            }
+            _ => self.clone(),
+        }
+    }
+}
+
+fn all_renamed<C: Clone>(entries: &[Entry<C>], names: &Names) -> Arc<[Entry<C>]> {
+    entries.iter().map(|entry| entry.renamed(names)).collect()
+}
+
+impl Renamed for SnapshotHead {
+    fn renamed(&self, names: &Names) -> Self {
+        SnapshotHead { members: Arc::new(self.members.renamed(names)), ..*self }
+    }
+}
+
+impl Renamed for Snapshot {
+    fn renamed(&self, names: &Names) -> Self {
+        Snapshot { head: Arc::new(self.head.renamed(names)), ..self.clone() }
+    }
+}
+
+impl Renamed for Chunk {
+    fn renamed(&self, names: &Names) -> Self {
+        Chunk { head: Arc::new(self.head.renamed(names)), ..self.clone() }
+    }
+}
+
+impl Renamed for Sending {
+    fn renamed(&self, names: &Names) -> Self {
+        Sending { snapshot: self.snapshot.renamed(names), ..*self }
+    }
+}
+
+impl<C: Clone> Renamed for FollowerRead<C> {
+    fn renamed(&self, names: &Names) -> Self {
+        FollowerRead { caller: self.caller.renamed(names), ..self.clone() }
     }
 }
 
@@ -83,15 +147,31 @@ impl<C: Clone> Renamed for Record<C> {
             Record::Vote { current_term, voted_for } => {
                 Record::Vote { current_term: *current_term, voted_for: voted_for.renamed(names) }
             }
-            Record::Append { .. } => self.clone(),
+            Record::Append { after, entries } => {
+                Record::Append { after: *after, entries: all_renamed(entries, names) }
+            }
+            Record::Snapshot { snapshot, base } => {
+                Record::Snapshot { snapshot: snapshot.renamed(names), base: *base }
+            }
+            Record::Chunk(chunk) => Record::Chunk(chunk.renamed(names)),
+            Record::Admitted { .. } => self.clone(),
         }
     }
 }
 
-/// A message names no servers: its sender and its receiver are on the envelope.
+/// The sender and the receiver of a message are on its envelope.
 impl<C: Clone> Renamed for RaftMessage<C> {
-    fn renamed(&self, _: &Names) -> Self {
-        self.clone()
+    fn renamed(&self, names: &Names) -> Self {
+        let mut message = self.clone();
+        match &mut message.body {
+            Body::AppendEntries(append) => append.entries = all_renamed(&append.entries, names),
+            Body::InstallSnapshot(chunk) => *chunk = chunk.renamed(names),
+            Body::ReadIndex { caller, .. } | Body::ReadIndexReply { caller, .. } => {
+                *caller = caller.renamed(names)
+            }
+            _ => {}
+        }
+        message
     }
 }
 

@@ -4,7 +4,7 @@ use alloc::{collections::BTreeMap, format, vec::Vec};
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, StateMachine, Step, Violation, What};
 
 use crate::{
-    Entry, Index, Raft, Record, Term,
+    AsServer, Entry, Index, RaftEvent, Record, Server, Snapshot, Term,
     invariants::{self, Checked, name},
 };
 
@@ -18,6 +18,8 @@ use crate::{
 pub struct Watch<S: StateMachine> {
     /// Who led each term.
     leaders: BTreeMap<Term, NodeId>,
+    /// Those of them who were elected as the only voter.
+    unopposed: BTreeMap<Term, NodeId>,
     /// Every entry that ever stood in a log at this position, one per term, and the term before it.
     created: Vec<Vec<(Entry<S::Command>, Term)>>,
     /// The entries known to be committed, with the term in which that was first known.
@@ -48,6 +50,7 @@ impl<S: StateMachine> Default for Watch<S> {
     fn default() -> Self {
         Watch {
             leaders: BTreeMap::new(),
+            unopposed: BTreeMap::new(),
             created: Vec::new(),
             committed: Vec::new(),
             seen: BTreeMap::new(),
@@ -57,27 +60,18 @@ impl<S: StateMachine> Default for Watch<S> {
     }
 }
 
-impl<S: StateMachine> Observer<Raft<S>> for Watch<S> {
-    fn observe(&mut self, step: &Step<'_, Raft<S>>, nodes: Nodes<'_, Raft<S>>) -> Checked {
+impl<S: StateMachine, N: AsServer<S>> Observer<N> for Watch<S> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
         let Place::Node(id) = step.place else { return Ok(()) };
-        let Some(node) = nodes.get(id) else { return Ok(()) };
+        let Some(node) = nodes.get(id).map(N::server) else { return Ok(()) };
         match &step.what {
-            What::Booted { .. } => {
-                if node.config.members.len() == 1 {
-                    // A lone server commits what is not durable yet, since nobody sees it before it is. What
-                    // it loses in a crash has never happened.
-                    *self = Watch::default();
-                    self.matching(node, Index::ZERO)?;
-                }
-                let last_index = node.log().last_index();
-                self.seen.insert(id, Seen { last_index, ..Seen::default() });
-            }
+            What::Booted { .. } => self.booted(node)?,
             What::Handled { effects, .. } => self.handled(node, effects)?,
             _ => return Ok(()),
         }
         self.steps += 1;
         if self.steps >= self.next_moment {
-            self.next_moment = self.steps + MOMENT_EVERY.max(node.log().last_index().0);
+            self.next_moment = self.steps + MOMENT_EVERY.max(node.log().last_index().0 - node.log().base().0);
             invariants::check(nodes)?;
         }
         Ok(())
@@ -85,12 +79,47 @@ impl<S: StateMachine> Observer<Raft<S>> for Watch<S> {
 }
 
 impl<S: StateMachine> Watch<S> {
-    fn handled(&mut self, node: &Raft<S>, effects: &[Effect<Raft<S>>]) -> Checked {
+    /// The only voter is elected before its term is durable, and the only server even commits so, since nobody sees it earlier. What
+    /// they lose of that in a crash has never happened.
+    fn booted(&mut self, node: &Server<S>) -> Checked {
+        let (term, last_index) = (node.current_term(), node.log().last_index());
+        let lost: Vec<Term> = self
+            .unopposed
+            .extract_if(.., |led, by| *led > term && *by == node.id())
+            .map(|(led, _)| led)
+            .collect();
+        if !lost.is_empty() && node.has_joined() {
+            self.leaders.retain(|led, _| !lost.contains(led));
+            self.created
+                .iter_mut()
+                .for_each(|entries| entries.retain(|(entry, _)| !lost.contains(&entry.term)));
+        }
+        self.seen.insert(node.id(), Seen { leads: None, last_index, commit_index: node.commit_index() });
+        if node.is_only_server() {
+            self.committed.truncate(last_index.0 as usize);
+            self.matching(node, node.log().base())?;
+        }
+        Ok(())
+    }
+
+    fn handled(&mut self, node: &Server<S>, effects: &[Effect<impl AsServer<S>>]) -> Checked {
         let leads = node.is_leader().then_some(node.current_term());
         let now = Seen { leads, last_index: node.log().last_index(), commit_index: node.commit_index() };
         let before = core::mem::replace(self.seen.entry(node.id()).or_default(), now);
         let mut last_index = before.last_index;
         for effect in effects {
+            match effect {
+                Effect::Persist(Record::Snapshot { snapshot, .. }) => self.compacted(node, snapshot)?,
+                Effect::Event(RaftEvent::SnapshotFailed { index }) => {
+                    let story = format!(
+                        "the state of {} after entry {index} does not read back from JSON as it was, so its log would grow for ever: \
+                         check `snapshot` and `restore`, and look for maps whose keys are tuples and for options of options",
+                        node.id()
+                    );
+                    return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
+                }
+                _ => {}
+            }
             let Effect::Persist(Record::Append { after, entries }) = effect else { continue };
             if before.leads.is_some() && before.leads == leads && *after != last_index {
                 return Err(Violation::new(
@@ -114,20 +143,37 @@ impl<S: StateMachine> Watch<S> {
         self.applied(node, before.commit_index)
     }
 
+    /// 5.: a snapshot ends in a committed entry. By 3. it replaces only such entries, so the other checks can pass over them.
+    fn compacted(&self, node: &Server<S>, snapshot: &Snapshot) -> Checked {
+        let (index, term) = (snapshot.index(), snapshot.head.last.last_log_term);
+        if self.committed.get(index.previous().0 as usize).is_some_and(|(entry, _)| entry.term == term) {
+            return Ok(());
+        }
+        let story = format!(
+            "{} has a snapshot up to entry {index} of term {term}, which is not committed",
+            node.id()
+        );
+        Err(Violation::new(name::STATE_MACHINE_SAFETY, story))
+    }
+
     /// 1. and 4.: nobody led this term before, and the new leader has what was committed in earlier ones.
-    fn elected(&mut self, leader: &Raft<S>, term: Term) -> Checked {
+    fn elected(&mut self, leader: &Server<S>, term: Term) -> Checked {
         let first = *self.leaders.entry(term).or_insert(leader.id());
         if first != leader.id() {
             let story = format!("{first} and {} were both elected in term {term}", leader.id());
             return Err(Violation::new(name::ELECTION_SAFETY, story));
         }
+        if leader.is_only_voter() {
+            self.unopposed.insert(term, leader.id());
+        }
+        let has = |index, entry| index <= leader.log().base() || leader.log().get(index) == Some(entry);
         // By 3., a leader that has the last of these entries has them all.
         let last = self.committed.iter().rposition(|(_, committed_in)| *committed_in < term);
-        if last.is_none_or(|last| leader.log().get(Index(last as u64 + 1)) == Some(&self.committed[last].0)) {
+        if last.is_none_or(|last| has(Index(last as u64 + 1), &self.committed[last].0)) {
             return Ok(());
         }
         for ((entry, committed_in), position) in self.committed.iter().zip(1..) {
-            if *committed_in < term && leader.log().get(Index(position)) != Some(entry) {
+            if *committed_in < term && !has(Index(position), entry) {
                 let story = format!(
                     "{} was elected in term {term} without entry {position}, committed in term {committed_in}",
                     leader.id()
@@ -140,7 +186,7 @@ impl<S: StateMachine> Watch<S> {
 
     /// 3., by induction: an entry of this index and term, wherever it stands, is the same and follows an
     /// entry of the same term.
-    fn matching(&mut self, node: &Raft<S>, after: Index) -> Checked {
+    fn matching(&mut self, node: &Server<S>, after: Index) -> Checked {
         let new = node.log().slice(after, node.log().last_index());
         for (entry, position) in new.iter().zip(after.0 as usize..) {
             let Some(term_before) = node.log().term(Index(position as u64)) else { continue };
@@ -165,10 +211,11 @@ impl<S: StateMachine> Watch<S> {
     }
 
     /// 5.: what this server applied now is what was ever applied there.
-    fn applied(&mut self, node: &Raft<S>, before: Index) -> Checked {
+    fn applied(&mut self, node: &Server<S>, before: Index) -> Checked {
         let known = self.committed.len().min(node.commit_index().0 as usize);
         let before =
             if before == Index::ZERO { Index(known.saturating_sub(APPLIED_AGAIN) as u64) } else { before };
+        let before = before.max(node.log().base());
         for (entry, position) in node.log().slice(before, node.commit_index()).iter().zip(before.0 as usize..)
         {
             match self.committed.get(position) {

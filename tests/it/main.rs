@@ -17,7 +17,6 @@ mod spec_link;
 mod support;
 mod spans;
 mod runs;
-mod restarts;
 mod quorums;
 mod contract;
 mod composed_node;

@@ -133,7 +133,7 @@ fn reads_take_no_numbers_of_changes() {
         let numbers =
             log.slice(raft::Index(0), log.last_index()).iter().filter_map(|entry| match entry.payload {
                 raft::Payload::Command { number, .. } => Some(number),
-                raft::Payload::NoOp => None,
+                _ => None,
             });
         numbers.collect::<Vec<_>>()
     };

@@ -3,11 +3,11 @@ use serde_json::{Value as Json, json};
 use synod_kv::Store;
 use synod_protocol::{Effect, Event, Input, NodeId, StateMachine};
 use synod_raft::{
-    AppendEntries, Body, Config, Entry, Outcome, Payload, RaftEvent, RaftMessage, RoleName, View,
+    AppendEntries, AsServer, Body, Config, Entry, Outcome, Payload, RaftEvent, RaftMessage, RoleName, View,
 };
 
 use crate::conform::{Conforms, Done, are_all};
-use crate::raft::{Raft, RaftNode};
+use crate::raft::{EitherNode, FullNode, FullRaft, Raft, RaftNode};
 
 type Command = <Store as StateMachine>::Command;
 
@@ -20,63 +20,88 @@ impl Conforms for Raft {
     }
 
     fn actions(done: &Done<'_, RaftNode>) -> Vec<(usize, Json)> {
-        let message = match done.input {
-            Some(Input::Message(from, message)) => Some(message_of(*from, done.node, message)),
-            _ => None,
-        };
-        let mut actions: Vec<_> = read_of(done).map(|action| (0, action)).into_iter().collect();
-        let mut sent = Json::Null;
-        for (at, effect) in done.effects.iter().enumerate() {
-            match effect {
-                Effect::Event(event) => {
-                    if let Some(action) = event.action()
-                        && action != "SendHeartbeat"
-                    {
-                        actions.push((at, action_of(action, event, message.as_ref())));
-                    }
-                }
-                Effect::Send(_, RaftMessage { body: Body::AppendEntries(append), .. }) => {
-                    let action = sends(append);
-                    // In the spec a request names no addressee, so the same request to several followers is one message.
-                    if action != sent {
-                        sent = action.clone();
-                        actions.push((at, action));
-                    }
-                }
-                _ => {}
-            }
-        }
-        actions
+        actions(done)
     }
 
     fn post(view: &View) -> Json {
-        let name = |id: Option<NodeId>| id.map_or("nil".to_owned(), |id| id.to_string());
-        let role = match view.role {
-            RoleName::Follower => "follower",
-            RoleName::PreCandidate => "pre-candidate",
-            RoleName::Candidate => "candidate",
-            RoleName::Leader => "leader",
-        };
-        json!({
-            "role": role,
-            "currentTerm": view.current_term.0,
-            "votedFor": name(view.voted_for),
-            "leader": name(view.leader),
-            "lastIndex": view.last_log_index.0,
-            "lastTerm": view.last_log_term.0,
-            "commitIndex": view.commit_index.0,
-        })
+        post(view)
     }
 }
 
+impl Conforms for FullRaft {
+    const SPEC: &'static str = Raft::SPEC;
+
+    fn unknown(settings: &synod_raft::Settings, nodes: u32) -> Option<&'static str> {
+        let goes_beyond = *settings != settings.config().into();
+        goes_beyond.then_some("its nodes go beyond Figure 2").or(Raft::unknown(&settings.config(), nodes))
+    }
+
+    fn actions(done: &Done<'_, FullNode>) -> Vec<(usize, Json)> {
+        actions(done)
+    }
+
+    fn post(view: &synod_raft::Status) -> Json {
+        post(&FullNode::basic_view(view))
+    }
+}
+
+fn actions<N: EitherNode>(done: &Done<'_, N>) -> Vec<(usize, Json)> {
+    let message = match done.input {
+        Some(Input::Message(from, message)) => Some(message_of(*from, done.node, message)),
+        _ => None,
+    };
+    let mut actions: Vec<_> = read_of(done).map(|action| (0, action)).into_iter().collect();
+    let mut sent = Json::Null;
+    for (at, effect) in done.effects.iter().enumerate() {
+        match effect {
+            Effect::Event(event) => {
+                if let Some(action) = event.action()
+                    && action != "SendHeartbeat"
+                {
+                    actions.push((at, action_of(action, event, message.as_ref())));
+                }
+            }
+            Effect::Send(_, RaftMessage { body: Body::AppendEntries(append), .. }) => {
+                let action = sends(append);
+                // In the spec a request names no addressee, so the same request to several followers is one message.
+                if action != sent {
+                    sent = action.clone();
+                    actions.push((at, action));
+                }
+            }
+            _ => {}
+        }
+    }
+    actions
+}
+
+fn post(view: &View) -> Json {
+    let name = |id: Option<NodeId>| id.map_or("nil".to_owned(), |id| id.to_string());
+    let role = match view.role {
+        RoleName::Follower => "follower",
+        RoleName::PreCandidate => "pre-candidate",
+        RoleName::Candidate => "candidate",
+        RoleName::Leader => "leader",
+    };
+    json!({
+        "role": role,
+        "currentTerm": view.current_term.0,
+        "votedFor": name(view.voted_for),
+        "leader": name(view.leader),
+        "lastIndex": view.last_log_index.0,
+        "lastTerm": view.last_log_term.0,
+        "commitIndex": view.commit_index.0,
+    })
+}
+
 /// A leader that takes a read notes no event, so the action is recognised by the request.
-fn read_of(done: &Done<'_, RaftNode>) -> Option<Json> {
+fn read_of<N: EitherNode>(done: &Done<'_, N>) -> Option<Json> {
     let Some(Input::Request(caller, command)) = done.input else { return None };
-    let was_leader = done.before.is_some_and(|view| view.role == RoleName::Leader);
+    let was_leader = done.before.is_some_and(|view| N::basic_view(view).role == RoleName::Leader);
     let was_seen =
         done.effects.iter().any(|effect| matches!(effect, Effect::Event(RaftEvent::SawCallAgain { .. })));
     let id = format!("{}#{}@{}", caller.client, caller.number, caller.via);
-    (was_leader && !was_seen && Store::is_read_only(command))
+    (was_leader && !was_seen && Store::is_read_only(N::command(command)?))
         .then(|| json!({ "action": "AskRead", "id": id }))
 }
 
@@ -130,6 +155,7 @@ fn message_of(from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Json 
             };
             json!({ "outcome": outcome, "index": index, "round": round })
         }
+        _ => json!({}),
     };
     json["type"] = json!(synod_protocol::Message::kind(message));
     json["term"] = json!(message.term.0);
@@ -139,7 +165,7 @@ fn message_of(from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Json 
 
 fn entry_of(entry: &Entry<Command>) -> Json {
     let call = match &entry.payload {
-        Payload::NoOp => "no-op".to_owned(),
+        Payload::NoOp | Payload::Members(_) | Payload::ExpireSessions => "no-op".to_owned(),
         Payload::Command { client, number, .. } => format!("{client}#{number}"),
     };
     json!({ "term": entry.term.0, "call": call })

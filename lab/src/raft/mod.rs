@@ -2,18 +2,19 @@
 //!
 //! | file | what it has |
 //! |---|---|
+//! | `full.rs` | the settings and faults of [`FullRaft`]; those of [`Raft`] are in this file |
+//! | `clients.rs` | what clients ask: commands of the store, other members, another leader |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
-//! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
+//! | `scopes.rs` | what the model checker explores |
+//! | `memory.rs` | the invariants that it checks |
 //! | `conform.rs` | steps as actions of the spec `tla/raft/Raft.tla` |
-//!
-//! Clients ask what all clients of the store ask (`key_value.rs`).
-use std::time::Duration;
+use std::{fmt::Display, time::Duration};
 
 use synod_kv::{Command, Store};
 use synod_protocol::{Algorithm, ClientId, Input, NodeId, StateMachine, What, has_place};
-use synod_raft::{Body, Config, RaftEvent, RaftMessage, Watch};
+use synod_raft::{AsServer, Body, Config, RaftEvent, RaftMessage, Watch};
 use synod_simulator::{Draws, KnobError, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
@@ -27,17 +28,36 @@ use crate::{
     summary::Summary,
 };
 
+mod full;
+mod clients;
 mod situations;
 mod story;
 mod spans;
 mod scopes;
+mod memory;
 mod conform;
 
-pub use scopes::Memory;
-pub use spans::RaftNarrator;
-pub use story::RaftSummary;
+pub use memory::MemoryOf;
+pub use spans::NarratorOf;
+pub use story::SummaryOf;
 
-/// Raft, as tests and the list of algorithms name it.
+/// Raft with snapshots, changes of members, leases and all else: what the program calls `raft`.
+#[derive(Debug)]
+pub struct FullRaft;
+
+/// A server of [`FullRaft`] whose state machine is the key–value store.
+pub type FullNode = synod_raft::Server<Store>;
+
+/// [`FullNode`] or [`RaftNode`]: both have the same messages and events, and so the same stories, spans and invariants.
+pub trait EitherNode: AsServer<Store, Request: Display, Config: From<Config>> {}
+impl EitherNode for FullNode {}
+impl EitherNode for RaftNode {}
+
+pub type Memory = MemoryOf<RaftNode>;
+pub type RaftNarrator = NarratorOf<RaftNode>;
+pub type RaftSummary = SummaryOf<RaftNode>;
+
+/// Raft with fixed members and its whole log, whose requests are commands.
 #[derive(Debug)]
 pub struct Raft;
 
@@ -145,13 +165,7 @@ impl Simulated for Raft {
     }
 
     fn renamed(what: &What<'_, RaftNode>) -> &'static [(&'static str, &'static str)] {
-        match what {
-            What::Handled { input, .. } => match &**input {
-                Input::Message(_, message) => renamed(message),
-                _ => &[],
-            },
-            _ => &[],
-        }
+        renamed_in(what)
     }
 
     fn summary() -> Box<dyn Summary<RaftNode>> {
@@ -160,6 +174,16 @@ impl Simulated for Raft {
 
     fn narrator() -> Box<dyn Narrator<RaftNode>> {
         Box::new(RaftNarrator::default())
+    }
+}
+
+fn renamed_in(what: &What<'_, impl EitherNode>) -> &'static [(&'static str, &'static str)] {
+    match what {
+        What::Handled { input, .. } => match &**input {
+            Input::Message(_, message) => renamed(message),
+            _ => &[],
+        },
+        _ => &[],
     }
 }
 

@@ -1,12 +1,12 @@
 //! Situations for which Raft has its rules. A sweep counts how many seeds came into each: what no seed came into is untested.
 use std::collections::BTreeMap;
 
-use synod_kv::{Command, Store};
+use synod_kv::Store;
 use synod_protocol::{Caller, ClientId, Effect, Input, NodeId, Nodes, Place, StateMachine, Step, What};
-use synod_raft::{Body, Index, RaftEvent, Record, Refusal, RoleName, Term, View, Why};
+use synod_raft::{Body, Denial, Index, RaftEvent, Record, Refusal, RoleName, Term, View, Why};
 use synod_simulator::{Predicates, Sometimes, Tally};
 
-use super::RaftNode;
+use super::{EitherNode, FullNode};
 
 const NAMES: &[&str] = &[
     "candidates_shared_a_term",
@@ -21,7 +21,23 @@ const NAMES: &[&str] = &[
     "server_ended_for_good",
     "two_servers_led_at_once",
     "vote_was_refused_for_an_outdated_log",
+    "followers_committed_before_the_leader_synced",
+    "leader_handed_over",
+    "leader_removed_itself",
+    "leader_took_no_write",
+    "leader_was_elected_in_joint_consensus",
+    "members_were_changed",
+    "new_voter_missed_its_deadline",
+    "read_was_answered_by_a_follower",
+    "read_was_answered_by_lease",
+    "server_joined_with_a_new_disk",
+    "session_expired",
+    "snapshot_was_installed",
+    "snapshot_was_older_than_the_log",
 ];
+
+/// So many of the names come about with fixed members and a whole log, too.
+const OF_FIGURE_2: usize = 12;
 
 /// Recognises the situations, and remembers for that what a single step does not show.
 #[derive(Debug, Default)]
@@ -36,23 +52,24 @@ pub(super) struct RaftSometimes {
     leaders: usize,
 }
 
-impl Sometimes<RaftNode> for RaftSometimes {
+impl<N: EitherNode> Sometimes<N> for RaftSometimes {
     fn names(&self) -> &'static [&'static str] {
-        NAMES
+        &NAMES[..OF_FIGURE_2]
     }
 
-    fn watch(&mut self, step: &Step<'_, RaftNode>, nodes: Nodes<'_, RaftNode>, tally: &mut Tally) {
+    fn watch(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>, tally: &mut Tally) {
         let Place::Node(id) = step.place else { return };
         match &step.what {
             What::Handled { input, effects, view, .. } => {
+                let view = &N::basic_view(view);
                 self.on_request(id, input, view, tally);
                 let before = self.views.insert(id, *view);
-                if let Some(node) = nodes.get(id) {
+                if let Some(node) = nodes.get(id).map(N::server) {
                     self.on_effects(node, before, input, effects, tally);
                 }
                 let led = before.is_some_and(|view| view.role == RoleName::Leader);
                 if led != (view.role == RoleName::Leader) {
-                    let leaders = nodes.iter().filter(|(_, node)| node.is_leader()).count();
+                    let leaders = servers(nodes).filter(|(_, node)| node.is_leader()).count();
                     if leaders > 1 && leaders > self.leaders {
                         tally.reach("two_servers_led_at_once");
                     }
@@ -60,7 +77,7 @@ impl Sometimes<RaftNode> for RaftSometimes {
                 }
             }
             What::Booted { view, .. } => {
-                self.views.insert(id, *view);
+                self.views.insert(id, N::basic_view(view));
             }
             What::Crashed { .. } => {
                 let view = self.views.remove(&id);
@@ -77,12 +94,12 @@ impl Sometimes<RaftNode> for RaftSometimes {
 }
 
 impl RaftSometimes {
-    fn on_request(&mut self, id: NodeId, input: &Input<RaftNode>, view: &View, tally: &mut Tally) {
-        let Input::Request(Caller { client, number, .. }, command @ Command::Get { .. }) = input else {
+    fn on_request<N: EitherNode>(&mut self, id: NodeId, input: &Input<N>, view: &View, tally: &mut Tally) {
+        let Input::Request(Caller { client, number, .. }, request) = input else {
             return;
         };
-        debug_assert!(Store::is_read_only(command));
-        if view.role == RoleName::Leader
+        if N::command(request).is_some_and(Store::is_read_only)
+            && view.role == RoleName::Leader
             && let Some(before) = self.reads.insert((*client, *number), id)
             && before != id
         {
@@ -90,12 +107,12 @@ impl RaftSometimes {
         }
     }
 
-    fn on_effects(
+    fn on_effects<N: EitherNode>(
         &mut self,
-        node: &RaftNode,
+        node: &FullNode,
         before: Option<View>,
-        input: &Input<RaftNode>,
-        effects: &[Effect<RaftNode>],
+        input: &Input<N>,
+        effects: &[Effect<N>],
         tally: &mut Tally,
     ) {
         for effect in effects {
@@ -116,10 +133,10 @@ impl RaftSometimes {
         }
     }
 
-    fn on_event(
-        node: &RaftNode,
+    fn on_event<N: EitherNode>(
+        node: &FullNode,
         before: Option<View>,
-        input: &Input<RaftNode>,
+        input: &Input<N>,
         event: &RaftEvent,
         tally: &mut Tally,
     ) {
@@ -157,26 +174,78 @@ impl RaftSometimes {
     }
 }
 
+/// Adds the situations of what goes beyond Figure 2.
+#[derive(Debug, Default)]
+pub(super) struct FullSometimes(RaftSometimes);
+
+impl Sometimes<FullNode> for FullSometimes {
+    fn names(&self) -> &'static [&'static str] {
+        NAMES
+    }
+
+    fn watch(&mut self, step: &Step<'_, FullNode>, nodes: Nodes<'_, FullNode>, tally: &mut Tally) {
+        if let (Place::Node(id), What::Handled { effects, view, .. }) = (step.place, &step.what) {
+            let before = self.0.views.get(&id);
+            for effect in effects.iter() {
+                let Effect::Event(event) = effect else { continue };
+                tally.reach(match event {
+                    RaftEvent::InstalledSnapshot { .. } => "snapshot_was_installed",
+                    RaftEvent::IgnoredSnapshot { .. } => "snapshot_was_older_than_the_log",
+                    RaftEvent::CommittedMembers { .. } => "members_were_changed",
+                    RaftEvent::BecameLeader { .. }
+                        if view.members.as_ref().is_some_and(|it| it.is_joint()) =>
+                    {
+                        "leader_was_elected_in_joint_consensus"
+                    }
+                    RaftEvent::WasRemoved { .. } => "leader_removed_itself",
+                    RaftEvent::Denied { why: Denial::NotCaughtUp(_), .. } => "new_voter_missed_its_deadline",
+                    RaftEvent::WasAdmitted { .. } => "server_joined_with_a_new_disk",
+                    RaftEvent::BeganTransfer { .. } => "leader_handed_over",
+                    RaftEvent::Stored { index, .. } if before.is_some_and(|it| it.commit_index >= *index) => {
+                        "followers_committed_before_the_leader_synced"
+                    }
+                    RaftEvent::ReadByLease { .. } => "read_was_answered_by_lease",
+                    RaftEvent::AnsweredFollowerRead { .. } => "read_was_answered_by_a_follower",
+                    RaftEvent::ExpiredSessions { sessions: 1.. } => "session_expired",
+                    RaftEvent::Busy { .. } => "leader_took_no_write",
+                    _ => continue,
+                });
+            }
+        }
+        self.0.watch(step, nodes, tally);
+    }
+}
+
+fn servers<N: EitherNode>(nodes: Nodes<'_, N>) -> impl Iterator<Item = (NodeId, &FullNode)> {
+    nodes.iter().map(|(id, node)| (id, node.server()))
+}
+
+pub(super) fn full_predicates() -> Predicates<FullNode> {
+    predicates().with("leader_is_in_joint_consensus", |nodes| {
+        servers(nodes).find(|(_, node)| node.is_leader() && node.members().is_joint()).map(|(id, _)| id)
+    })
+}
+
 /// The conditions that a scenario can wait for.
-pub(super) fn predicates() -> Predicates<RaftNode> {
-    let uncommitted = |nodes: Nodes<'_, RaftNode>| {
-        let has = |node: &RaftNode| node.is_leader() && node.commit_index() < node.log().last_index();
-        nodes.iter().find(|(_, node)| has(node)).map(|(id, _)| id)
+pub(super) fn predicates<N: EitherNode>() -> Predicates<N> {
+    let uncommitted = |nodes: Nodes<'_, N>| {
+        let has = |node: &FullNode| node.is_leader() && node.commit_index() < node.log().last_index();
+        servers(nodes).find(|(_, node)| has(node)).map(|(id, _)| id)
     };
-    let candidate = |nodes: Nodes<'_, RaftNode>| {
-        nodes.iter().find(|(_, node)| node.role_name() == RoleName::Candidate).map(|(id, _)| id)
+    let candidate = |nodes: Nodes<'_, N>| {
+        servers(nodes).find(|(_, node)| node.role_name() == RoleName::Candidate).map(|(id, _)| id)
     };
     // Of two leaders, the one of the later term: the other has not heard that it was replaced.
-    let two_leaders = |nodes: Nodes<'_, RaftNode>| {
-        let leaders = || nodes.iter().filter(|(_, node)| node.is_leader());
+    let two_leaders = |nodes: Nodes<'_, N>| {
+        let leaders = || servers(nodes).filter(|(_, node)| node.is_leader());
         (leaders().count() > 1)
             .then(|| leaders().max_by_key(|(_, node)| node.current_term()))
             .flatten()
             .map(|(id, _)| id)
     };
-    let lags = |nodes: Nodes<'_, RaftNode>| {
-        let furthest = nodes.iter().map(|(_, node)| node.commit_index().0).max()?;
-        nodes.iter().find(|(_, node)| node.commit_index().0 + 20 < furthest).map(|(id, _)| id)
+    let lags = |nodes: Nodes<'_, N>| {
+        let furthest = servers(nodes).map(|(_, node)| node.commit_index().0).max()?;
+        servers(nodes).find(|(_, node)| node.commit_index().0 + 20 < furthest).map(|(id, _)| id)
     };
     Predicates::default()
         .with("leader_has_uncommitted_entries", uncommitted)

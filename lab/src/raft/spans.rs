@@ -1,23 +1,36 @@
 //! Which trace in Jaeger the steps and messages of Raft belong to. There is a trace for each election, for each call of a
-//! client, and for the heartbeats of each leader.
-use std::collections::BTreeMap;
+//! client, for each snapshot that is sent, for each server that joins anew, and for the heartbeats of each leader.
+use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_kv::Command;
-use synod_protocol::{Effect, NodeId, Step, What};
-use synod_raft::{Body, Entry, Payload, RaftEvent, RaftMessage, Refusal, Term, Timer, View};
+use synod_protocol::{Effect, Input, NodeId, Place, Step, What};
+use synod_raft::{Body, Entry, Index, Payload, RaftEvent, RaftMessage, Refusal, Term, Timer};
 use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict};
 
-use super::RaftNode;
+use super::EitherNode;
 
 /// Remembers the elections that are under way.
-#[derive(Debug, Default)]
-pub struct RaftNarrator {
+#[derive(Debug)]
+pub struct NarratorOf<N> {
     /// The election that each server has begun and not yet won or lost.
     current: BTreeMap<NodeId, Election>,
     /// How many elections a server has begun for a term.
     tries: BTreeMap<(NodeId, Term), u32>,
     /// The election that each server's current one took the place of, until its trace is ended.
     replaced: BTreeMap<NodeId, Story>,
+    node: PhantomData<N>,
+}
+
+/// Not derived: that would ask for `N: Default`.
+impl<N> Default for NarratorOf<N> {
+    fn default() -> Self {
+        NarratorOf {
+            current: BTreeMap::new(),
+            tries: BTreeMap::new(),
+            replaced: BTreeMap::new(),
+            node: PhantomData,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -27,7 +40,7 @@ struct Election {
     story: Story,
 }
 
-impl RaftNarrator {
+impl<N> NarratorOf<N> {
     /// The server begins an election for this term, by asking who would vote for it.
     fn begin(&mut self, node: NodeId, term: Term) -> Story {
         let tries = self.tries.entry((node, term)).or_insert(0);
@@ -52,23 +65,43 @@ impl RaftNarrator {
     }
 }
 
+fn snapshot(leader: NodeId, follower: NodeId, index: Index) -> Story {
+    Story::background(leader, format!("snapshot up to {index} from {leader} to {follower}"))
+}
+
+fn admission(server: NodeId, disk: u64) -> Story {
+    Story::background(server, format!("{server} joins with new disk {disk}"))
+}
+
 /// The voter speaks of the candidate: its row stands below that of the candidate's election.
 fn refuses(why: Refusal) -> Verdict {
     match why {
         Refusal::NewerLog => Verdict::no("its log is older"),
         Refusal::LaterTerm(_) => Verdict::no("its term is over"),
-        Refusal::VotedFor(_) | Refusal::Follows(_) => Verdict::no(why),
+        Refusal::VotedFor(_) | Refusal::Follows(_) | Refusal::Lease => Verdict::no(why),
     }
 }
 
-impl Narrator<RaftNode> for RaftNarrator {
+impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
     fn service(&self, node: NodeId) -> String {
         format!("raft-{node}")
     }
 
-    fn watch(&mut self, step: &Step<'_, RaftNode>) {
-        if let (synod_protocol::Place::Node(node), What::Crashed { .. }) = (step.place, &step.what) {
-            self.current.remove(&node);
+    fn watch(&mut self, step: &Step<'_, N>) {
+        let Place::Node(node) = step.place else { return };
+        match &step.what {
+            What::Crashed { .. } => {
+                self.current.remove(&node);
+            }
+            // A successor's election begins with a message, and not with a timer.
+            What::Handled { input, effects, .. } if matches!(&**input, Input::Message(_, it) if it.body == Body::TimeoutNow) => {
+                for effect in effects.iter() {
+                    if let Effect::Event(RaftEvent::BecameCandidate { term }) = effect {
+                        self.begin(node, *term);
+                    }
+                }
+            }
+            _ => {}
         }
     }
 
@@ -76,29 +109,33 @@ impl Narrator<RaftNode> for RaftNarrator {
         &mut self,
         node: NodeId,
         timer: Timer,
-        effects: &[Effect<RaftNode>],
-        view: &View,
+        effects: &[Effect<N>],
+        view: &N::View,
     ) -> Option<Story> {
         match timer {
             Timer::Election => effects.iter().find_map(|effect| match effect {
                 Effect::Event(RaftEvent::BecamePreCandidate { term }) => Some(self.begin(node, term.next()?)),
                 _ => None,
             }),
-            Timer::Heartbeat => Some(Self::heartbeats(node, view.current_term)),
-            Timer::LeaderContact | Timer::CheckQuorum => {
-                Some(Story::background(node, format!("timers of {node}")))
-            }
+            Timer::Heartbeat => Some(Self::heartbeats(node, N::basic_view(view).current_term)),
+            _ => Some(Story::background(node, format!("timers of {node}"))),
         }
     }
 
     /// An entry belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &RaftMessage<Command>) -> Vec<Story> {
-        let Body::AppendEntries(append) = &message.body else { return Vec::new() };
+    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Vec<Story> {
         let call = |entry: &Entry<Command>| match &entry.payload {
             Payload::Command { client, number, .. } => Some(Story::call(*client, *number)),
-            Payload::NoOp => None,
+            _ => None,
         };
-        append.entries.iter().filter_map(call).collect()
+        match &message.body {
+            Body::AppendEntries(append) => append.entries.iter().filter_map(call).collect(),
+            Body::ReadIndexReply { caller, .. } => vec![Story::call(caller.client, caller.number)],
+            Body::InstallSnapshot(chunk) => vec![snapshot(from, to, chunk.head.last.last_log_index)],
+            Body::RequestVoteAsSuccessor(_) => self.election(from, message.term).into_iter().collect(),
+            Body::Join { disk } => vec![admission(from, *disk)],
+            _ => Vec::new(),
+        }
     }
 
     fn milestones(&mut self, node: NodeId, event: &RaftEvent) -> Vec<Milestone> {
@@ -118,9 +155,9 @@ impl Narrator<RaftNode> for RaftNarrator {
                 self.election(*candidate, *term).into_iter().map(Milestone::of).collect()
             }
             RaftEvent::BecameLeader { .. } => end(self.current.remove(&node), "won"),
-            RaftEvent::TermAdvanced { .. } | RaftEvent::HandledAppendEntries { .. } => {
-                end(self.current.remove(&node), "lost")
-            }
+            RaftEvent::TermAdvanced { .. }
+            | RaftEvent::HandledAppendEntries { .. }
+            | RaftEvent::HandledHeartbeat { .. } => end(self.current.remove(&node), "lost"),
             _ => Vec::new(),
         }
     }
@@ -128,7 +165,7 @@ impl Narrator<RaftNode> for RaftNarrator {
     fn question(&self, message: &RaftMessage<Command>) -> Option<&'static str> {
         match &message.body {
             Body::PreVote(_) | Body::PreVoteAgain { .. } => Some("pre-vote"),
-            Body::RequestVote(_) => Some("vote"),
+            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) => Some("vote"),
             Body::AppendEntries(append) if !append.entries.is_empty() => Some("append"),
             _ => None,
         }
@@ -158,13 +195,15 @@ impl Narrator<RaftNode> for RaftNarrator {
                 reign: Some(Self::heartbeats(node, *term)),
             }),
             RaftEvent::LostLeader { leader, .. } => Some(Turn::Misses { leader: *leader }),
+            RaftEvent::DiskHangs { .. } => Some(Turn::Resigns { why: "has a disk that hangs" }),
+            RaftEvent::WasRemoved { .. } => Some(Turn::Resigns { why: "was removed" }),
             RaftEvent::LostQuorum { .. } => Some(Turn::Resigns { why: "hears no majority" }),
             RaftEvent::TermAdvanced { .. } => Some(Turn::Resigns { why: "hears of a later term" }),
             _ => None,
         }
     }
 
-    fn request_title(&self, request: &Command) -> String {
+    fn request_title(&self, request: &N::Request) -> String {
         request.to_string()
     }
 }

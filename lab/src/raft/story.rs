@@ -1,20 +1,19 @@
-//! What a person is told of a run of Raft: who was elected and by whom, and which leaders gave up.
+//! What a person is told of a run of Raft: who was elected and by whom, which leaders gave up, who the members are, and who needed a snapshot.
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
-use synod_kv::Command;
 use synod_protocol::{NodeId, Nodes, Step, Time};
-use synod_raft::{RaftEvent, Term};
+use synod_raft::{Denial, Index, RaftEvent, Term};
 
-use super::{Raft, RaftNode};
+use super::EitherNode;
 use crate::{
-    simulated::{Simulated, in_words},
+    simulated::in_words,
     summary::{Line, Summary, Waits},
 };
 
 /// Picks the events of elections, and counts them.
-#[derive(Debug, Default)]
-pub struct RaftSummary {
+#[derive(Debug)]
+pub struct SummaryOf<N: EitherNode> {
     /// For each candidate the term that it stands in, and who has voted for it.
     votes: BTreeMap<NodeId, (Term, Vec<NodeId>)>,
     pre_votes: u64,
@@ -23,10 +22,80 @@ pub struct RaftSummary {
     leaders: Vec<(Time, Term, NodeId)>,
     /// The step brings the answer to a pre-vote, which is noted as a vote.
     is_pre_vote: bool,
-    waits: Waits<Command>,
+    waits: Waits<N::Request>,
+    /// The entry with the latest members that were told of.
+    members: Index,
+    changes: u64,
+    snapshots: u64,
+    installed: u64,
+    lease_reads: u64,
+    follower_reads: u64,
 }
 
-impl Summary<RaftNode> for RaftSummary {
+/// Not derived: that would ask for `N: Default`.
+impl<N: EitherNode> Default for SummaryOf<N> {
+    fn default() -> Self {
+        SummaryOf {
+            votes: BTreeMap::new(),
+            pre_votes: 0,
+            candidacies: 0,
+            leaders: Vec::new(),
+            is_pre_vote: false,
+            waits: Waits::default(),
+            members: Index::ZERO,
+            changes: 0,
+            snapshots: 0,
+            installed: 0,
+            lease_reads: 0,
+            follower_reads: 0,
+        }
+    }
+}
+
+impl<N: EitherNode> SummaryOf<N> {
+    /// Tells and counts what goes beyond Figure 2.
+    fn tell_beyond(&mut self, node: NodeId, event: &RaftEvent) -> Option<Line> {
+        let caption = || event.caption().map(|caption| format!("{node} {caption}"));
+        match event {
+            RaftEvent::CommittedMembers { index, members, .. } if *index > self.members => {
+                (self.members, self.changes) = (*index, self.changes + 1);
+                Some(Line::new(format!("the members are {members}, as {node} commits entry {index}")))
+            }
+            RaftEvent::TookSnapshot { .. } => {
+                self.snapshots += 1;
+                caption().map(Line::detail)
+            }
+            RaftEvent::InstalledSnapshot { leader, index, .. } => {
+                self.installed += 1;
+                Some(Line::new(format!("{node} catches up by {leader}'s snapshot up to entry {index}")))
+            }
+            RaftEvent::ReadByLease { .. } => {
+                self.lease_reads += 1;
+                None
+            }
+            RaftEvent::AnsweredFollowerRead { .. } => {
+                self.follower_reads += 1;
+                None
+            }
+            RaftEvent::Denied { client, why, .. } => {
+                let text = format!("{node} tells {client}: {why}");
+                let is_deadline = matches!(why, Denial::NotCaughtUp(_) | Denial::TransferTimedOut(_));
+                Some(if is_deadline { Line::new(text) } else { Line::detail(text) })
+            }
+            RaftEvent::DiskHangs { .. }
+            | RaftEvent::WasRemoved { .. }
+            | RaftEvent::WasAdmitted { .. }
+            | RaftEvent::BeganTransfer { .. } => caption().map(Line::new),
+            RaftEvent::BeganChange { .. }
+            | RaftEvent::AppendedMembers { .. }
+            | RaftEvent::BeganAdmission { .. }
+            | RaftEvent::ExpiredSessions { sessions: 1.. } => caption().map(Line::detail),
+            _ => None,
+        }
+    }
+}
+
+impl<N: EitherNode> Summary<N> for SummaryOf<N> {
     fn tell(&mut self, at: Time, node: NodeId, event: &RaftEvent) -> Option<Line> {
         match event {
             RaftEvent::BecamePreCandidate { .. } => {
@@ -67,12 +136,12 @@ impl Summary<RaftNode> for RaftSummary {
             RaftEvent::LostLeader { .. } | RaftEvent::TermAdvanced { .. } => {
                 Some(Line::detail(format!("{node} {}", in_words(event))))
             }
-            _ => None,
+            _ => self.tell_beyond(node, event),
         }
     }
 
-    fn watch(&mut self, step: &Step<'_, RaftNode>, _: Nodes<'_, RaftNode>) -> Option<Line> {
-        self.is_pre_vote = !Raft::renamed(&step.what).is_empty();
+    fn watch(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Option<Line> {
+        self.is_pre_vote = !super::renamed_in(&step.what).is_empty();
         self.waits.watch(step);
         None
     }
@@ -89,7 +158,15 @@ impl Summary<RaftNode> for RaftSummary {
             "won": self.leaders.len(),
             "leaders": leaders,
         });
-        Map::from_iter([("elections".to_owned(), elections)])
+        Map::from_iter([
+            ("elections".to_owned(), elections),
+            ("snapshots".to_owned(), json!({ "taken": self.snapshots, "installed": self.installed })),
+            ("changes_of_members".to_owned(), self.changes.into()),
+            (
+                "reads".to_owned(),
+                json!({ "by_lease": self.lease_reads, "at_followers": self.follower_reads }),
+            ),
+        ])
     }
 
     fn in_a_line(&self) -> String {
@@ -99,6 +176,19 @@ impl Summary<RaftNode> for RaftSummary {
             self.leaders.len(),
             self.candidacies
         );
-        self.waits.below(elections, Raft::ask)
+        let mut lines = self.waits.below(elections, ToString::to_string);
+        if self.snapshots > 0 {
+            lines += &format!("\nsnapshots    {} taken, {} installed", self.snapshots, self.installed);
+        }
+        if self.changes > 0 {
+            lines += &format!("\nmembers      changes committed: {}", self.changes);
+        }
+        if self.lease_reads + self.follower_reads > 0 {
+            lines += &format!(
+                "\nreads        {} by lease, {} at followers",
+                self.lease_reads, self.follower_reads
+            );
+        }
+        lines
     }
 }

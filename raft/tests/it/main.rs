@@ -3,7 +3,6 @@ mod cluster;
 mod script;
 mod dialogues;
 mod laws;
-mod restarts;
 mod bad_input;
 mod paper_clients;
 mod paper_elections;

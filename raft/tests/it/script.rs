@@ -75,6 +75,7 @@ impl Words for Raft {
                 }
                 Outcome::StaleTerm => "stale term".into(),
             },
+            _ => return format!("{} (term {}) {message}", message.kind(), message.term),
         };
         format!("{} (term {}) {said}", message.kind(), message.term)
     }
@@ -90,6 +91,11 @@ impl Words for Raft {
                 let terms: Vec<String> = entries.iter().map(|entry| entry.term.to_string()).collect();
                 format!("after entry {after}, entries of term {}", terms.join(" "))
             }
+            Record::Snapshot { snapshot, base } => {
+                format!("snapshot up to {}, log after {base}", snapshot.index())
+            }
+            Record::Chunk(chunk) => format!("bytes {}..{} of a snapshot", chunk.offset, chunk.end()),
+            Record::Admitted { floor } => format!("admitted as of entry {}", floor.last_log_index),
         })
     }
 

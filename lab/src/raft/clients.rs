@@ -1,0 +1,104 @@
+//! Clients send commands of the store. In some runs they also ask for other members, or for another leader. The store is
+//! linearizable whoever the members are.
+use synod_kv::{Command, operation};
+use synod_linearizability::{DataType, Operation};
+use synod_protocol::NodeId;
+use synod_raft::{Request, Response};
+use synod_simulator::{ClientCall, Draws, KnobError, Tolerance};
+
+use super::FullNode;
+use crate::{
+    key_value,
+    load::{Load, Words},
+    promise::Promise,
+};
+
+pub(super) fn promise() -> Promise<FullNode> {
+    Promise::objects(DataType::KeyValue, operation_of)
+}
+
+fn operation_of(call: &ClientCall<FullNode>) -> Option<Operation> {
+    let Request::Command(command) = &call.request else { return None };
+    let returned = match &call.returned {
+        Some((at, Response::Output(output))) => Some((*at, output)),
+        // A client whose session has expired does not learn whether an earlier try took effect.
+        _ => None,
+    };
+    Some(operation(call.client, command, call.called, returned))
+}
+
+/// With `load.churn = 5`, clients ask now and then for some of the first five servers as members.
+const CHURN: &str = "churn";
+/// They ask for no fewer voters than `load.fewest_voters`.
+const FEWEST: &str = "fewest_voters";
+/// With `load.transfers = 5`, clients ask now and then for one of the first five servers as the leader.
+const TRANSFERS: &str = "transfers";
+/// Of so many voters, one may be lost.
+const TOLERANT: u32 = 3;
+
+fn servers(words: &Words, name: &str) -> Result<Option<u32>, KnobError> {
+    let Some(value) = words.get(name) else { return Ok(None) };
+    match value.parse() {
+        Ok(0) => Ok(None),
+        Ok(servers @ ..=99) => Ok(Some(servers)),
+        _ => Err(KnobError::Value {
+            name: format!("load.{name}"),
+            value: value.clone(),
+            due: "a number of servers up to 99, or 0",
+        }),
+    }
+}
+
+/// From how many servers members are drawn, and how many of them vote at least.
+fn churn(words: &Words) -> Result<Option<(u32, u32)>, KnobError> {
+    let fewest = servers(words, FEWEST)?.unwrap_or(TOLERANT);
+    Ok(servers(words, CHURN)?.map(|servers| (servers, fewest.min(servers))))
+}
+
+pub(super) fn load(words: &Words) -> Result<Load<FullNode>, KnobError> {
+    let (churn, transfers) = (churn(words)?, servers(words, TRANSFERS)?);
+    let mut others = words.clone();
+    others.retain(|name, _| ![CHURN, FEWEST, TRANSFERS].contains(&name.as_str()));
+    let known = "keys, skew, reads, values, churn, fewest_voters and transfers";
+    let workload = key_value::read(&others).map_err(|error| match error {
+        KnobError::Load { name, .. } => KnobError::Load { name, known },
+        other => other,
+    })?;
+    Ok(Load::new(move |client, nth, draws| match (churn, transfers) {
+        (Some((servers, fewest)), _) if draws.below(12) == 0 => change(servers, fewest, draws),
+        (_, Some(servers)) if draws.below(25) == 0 => {
+            Request::TransferLeadership(NodeId(1 + draws.below(servers.into()) as u32))
+        }
+        _ => workload.command(client, nth, || draws.bits()).into(),
+    }))
+}
+
+fn change(servers: u32, fewest: u32, draws: &mut Draws) -> Request<Command> {
+    let mut voters: Vec<NodeId> = (1..=servers).map(NodeId).collect();
+    draws.shuffle(&mut voters);
+    let mut learners =
+        voters.split_off(fewest as usize + draws.below(u64::from(servers - fewest) + 1) as usize);
+    learners.truncate(draws.below(2) as usize);
+    Request::ChangeMembers { voters, learners }
+}
+
+pub(super) fn drawn_load(nodes: u32, draws: &mut Draws) -> Words {
+    let mut words = key_value::drawn(draws);
+    if draws.chance(0.5) {
+        words.insert(CHURN.to_owned(), nodes.to_string());
+        if nodes <= TOLERANT || draws.chance(0.25) {
+            words.insert(FEWEST.to_owned(), "1".to_owned());
+        }
+    }
+    if draws.chance(0.3) {
+        words.insert(TRANSFERS.to_owned(), nodes.to_string());
+    }
+    words
+}
+
+/// A majority of all servers may lack a majority of the voters. So only as many may be lost as the fewest voters can do without.
+pub(super) fn tolerance(words: &Words, nodes: u32) -> Tolerance {
+    let needed =
+        churn(words).ok().flatten().map(|(_, fewest)| nodes - fewest.min(nodes).saturating_sub(1) / 2);
+    Tolerance { needed, ..Tolerance::default() }
+}

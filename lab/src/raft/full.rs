@@ -1,0 +1,196 @@
+//! How the lab runs the whole of Raft: which settings a seed draws, and which faults the cluster bears.
+use std::time::Duration;
+
+use synod_kv::{Command, Output, Store};
+use synod_protocol::{Algorithm, ClientId, NodeId, Quorum, StateMachine, What, has_place, majority};
+use synod_raft::{AsServer, RaftEvent, RaftMessage, Request, Response, Settings, Watch};
+use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
+use synod_telemetry::Narrator;
+
+use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, clients, situations};
+use crate::{
+    comparison::{Replicates, Victim},
+    confirmed_reads::ConfirmedReads,
+    load::{Load, Words},
+    promise::Promise,
+    simulated::{Invariants, Simulated},
+    summary::Summary,
+};
+
+impl Algorithm for FullRaft {
+    type Node = FullNode;
+
+    const NAME: &'static str = Raft::NAME;
+
+    /// A simulated run is short, and would show no snapshot and no deadline with the library's sizes.
+    fn config(nodes: u32) -> Settings {
+        let mut settings = Settings::new((1..=nodes).map(NodeId));
+        settings.snapshot_after_bytes = Some(16 << 10);
+        settings.catch_up_timeout = Some(Duration::from_secs(1));
+        settings
+    }
+
+    fn resized(settings: &Settings, nodes: u32) -> Settings {
+        let mut resized = settings.clone();
+        resized.spares.retain(|spare| (2..=nodes).contains(&spare.0));
+        resized.members = (1..=nodes).map(NodeId).filter(|node| !resized.spares.contains(node)).collect();
+        resized
+    }
+
+    fn validate(settings: &Settings, nodes: u32) -> Result<(), String> {
+        settings.validate().map_err(|error| error.to_string())?;
+        has_place(nodes, |node| settings.knows(node))
+    }
+}
+
+impl Simulated for FullRaft {
+    fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<Command> {
+        Raft::request(client, nth, draws).into()
+    }
+
+    fn load(words: &Words) -> Result<Load<FullNode>, KnobError> {
+        clients::load(words)
+    }
+
+    fn drawn_load(nodes: u32, draws: &mut Draws) -> Words {
+        clients::drawn_load(nodes, draws)
+    }
+
+    fn promise() -> Promise<FullNode> {
+        clients::promise()
+    }
+
+    fn invariants() -> Box<dyn Invariants<FullNode>> {
+        Box::new(Watch::<Store>::default())
+    }
+
+    fn properties(_: &Settings) -> &'static [&'static str] {
+        synod_raft::invariants::PROPERTIES
+    }
+
+    /// The check knows one set of voters, who answer directly. Reads by lease, at followers and during joint consensus are judged by
+    /// the history alone.
+    fn confirmed_reads() -> Option<ConfirmedReads<FullNode>> {
+        let is_read =
+            |request: &Request<Command>| FullNode::command(request).is_some_and(Store::is_read_only);
+        Some(ConfirmedReads::new(is_read, |node: &FullNode| {
+            let is_plain =
+                node.is_leader() && node.settings().lease_drift_ppm.is_none() && !node.members().is_joint();
+            is_plain.then(|| Quorum::majority_of(node.members().voters()))
+        }))
+    }
+
+    fn takes_effect(response: &Response<Output>) -> bool {
+        matches!(response, Response::Output(_))
+    }
+
+    const FAULTS: &'static [Fault] = &Fault::EVERY;
+
+    fn tolerance_under(load: &Words, nodes: u32) -> Tolerance {
+        clients::tolerance(load, nodes)
+    }
+
+    /// Spares are of no use to a quorum, so those who are healed must have one even if all spares are among them.
+    fn needed(settings: &Settings) -> Option<u32> {
+        (!settings.spares.is_empty())
+            .then(|| (majority(settings.members.len()) + settings.spares.len()) as u32)
+    }
+
+    fn is_favourite(node: &FullNode) -> bool {
+        node.is_leader()
+    }
+
+    fn is_whole(node: &FullNode) -> bool {
+        node.has_joined()
+    }
+
+    /// Each limit is small enough in some seeds that a run of a hundred calls reaches it.
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
+        let usual = Self::config(nodes);
+        let mut settings = Settings::from(Raft::drawn_config(nodes, draws));
+        let mut limit = |chance, small: &[usize], usual| {
+            if draws.chance(chance) { draws.pick(small).copied() } else { usual }
+        };
+        settings.snapshot_after_bytes = limit(0.6, &[1, 1, 1_000], usual.snapshot_after_bytes);
+        settings.max_bytes_per_message = limit(0.4, &[64, 200], usual.max_bytes_per_message);
+        settings.max_bytes_in_flight = limit(0.2, &[100], usual.max_bytes_in_flight);
+        settings.max_entries_per_apply = limit(0.3, &[1, 3], usual.max_entries_per_apply);
+        settings.max_uncommitted_entries = limit(0.1, &[2, 5], usual.max_uncommitted_entries);
+        settings.max_uncommitted_bytes = limit(0.1, &[150], usual.max_uncommitted_bytes);
+        (settings.catch_up_timeout, settings.max_backoffs) = (usual.catch_up_timeout, usual.max_backoffs);
+        settings.send_early = draws.chance(0.75);
+        settings.follower_reads = draws.chance(0.3);
+        settings.session_timeout = draws.chance(0.1).then_some(Duration::from_secs(1));
+        // `on_clocks` fills in the drift.
+        settings.lease_drift_ppm = draws.chance(0.4).then_some(0);
+        settings
+    }
+
+    /// There are no leases on clocks without a bound, or with one that leaves no time for a lease.
+    fn on_clocks(mut settings: Settings, off_by_ppm: Option<u32>) -> Settings {
+        settings.lease_drift_ppm = settings.lease_drift_ppm.and(off_by_ppm);
+        if settings.validate().is_err() {
+            settings.lease_drift_ppm = None;
+        }
+        settings
+    }
+
+    fn sometimes() -> Box<dyn Sometimes<FullNode>> {
+        Box::new(situations::FullSometimes::default())
+    }
+
+    fn predicates() -> Predicates<FullNode> {
+        situations::full_predicates()
+    }
+
+    const KINDS: &'static [&'static str] = &[
+        "PreVote",
+        "PreVoteReply",
+        "RequestVote",
+        "RequestVoteReply",
+        "AppendEntries",
+        "AppendEntriesReply",
+        "Heartbeat",
+        "HeartbeatReply",
+        "Stored",
+        "InstallSnapshot",
+        "InstallSnapshotReply",
+        "TimeoutNow",
+        "ReadIndex",
+        "ReadIndexReply",
+        "Join",
+        "Admit",
+    ];
+
+    fn label(message: &RaftMessage<Command>) -> String {
+        message.to_string()
+    }
+
+    fn caption(event: &RaftEvent) -> Option<String> {
+        event.caption()
+    }
+
+    fn ask(request: &Request<Command>) -> String {
+        request.to_string()
+    }
+
+    fn say(response: &Response<Output>) -> String {
+        response.to_string()
+    }
+
+    fn renamed(what: &What<'_, FullNode>) -> &'static [(&'static str, &'static str)] {
+        super::renamed_in(what)
+    }
+
+    fn summary() -> Box<dyn Summary<FullNode>> {
+        Box::new(SummaryOf::default())
+    }
+
+    fn narrator() -> Box<dyn Narrator<FullNode>> {
+        Box::new(NarratorOf::default())
+    }
+}
+
+impl Replicates for FullRaft {
+    const VICTIMS: &'static [(&'static str, Victim)] = Raft::VICTIMS;
+}

@@ -1,0 +1,85 @@
+//! The scopes of what goes beyond Figure 2. Leases need a clock and lost disks a harness that takes them, so that only sweeps and
+//! the specs cover those.
+use synod_kv::Command;
+use synod_model_check::{Budget, Opening, Scope};
+use synod_protocol::NodeId;
+use synod_raft::{Request, Timer};
+
+use super::{FullNode, N1, N2, N3, doubted, impatience, leader, put, scope};
+
+pub(super) fn scopes() -> Vec<Scope<FullNode>> {
+    let none = Budget::default();
+    vec![
+        early("early", Budget { crashes: 1, timers: 1, ..none }),
+        snapshot("snapshot", Budget { crashes: 1, duplicates: 1, timers: 1, ..none }),
+        membership("membership", Budget { timers: 1, ..none }),
+        transfer("transfer", Budget { requests: 2, ..none }),
+        follower_reads("follower-reads", Budget { requests: 2, duplicates: 1, ..none }),
+    ]
+}
+
+fn early(name: &'static str, budget: Budget) -> Scope<FullNode> {
+    let opening = [doubted(), vec![Opening::Call(0, N1), Opening::Deliver("AppendEntries", N2)]].concat();
+    let about = "a follower has an entry that is not on the leader's disk yet; any server may crash";
+    let mut scope = scope::<FullNode>(name, about, budget, opening, vec![vec![put(1)]]);
+    scope.config.send_early = true;
+    scope
+}
+
+/// n1 and n2 have dropped entries that n3, a new learner, lacks.
+fn snapshot(name: &'static str, budget: Budget) -> Scope<FullNode> {
+    let mut opening = leader();
+    opening.extend([
+        Opening::Call(0, N1),
+        Opening::Settle,
+        Opening::Fire(N1, Timer::Snapshot),
+        Opening::Call(1, N1),
+    ]);
+    for _ in 0..2 {
+        opening.extend([N2, N3].map(|node| Opening::Deliver("AppendEntries", node)));
+        opening.push(Opening::Deliver("AppendEntriesReply", N1));
+    }
+    let about = "a snapshot is sent in two chunks; either side may crash";
+    let mut scope = with_spare(scope(name, about, budget, opening, vec![vec![put(1)]]), &[N1, N2], &[N3]);
+    (scope.config.snapshot_after_bytes, scope.config.max_bytes_per_message) = (Some(1), Some(100));
+    scope.fires = |timer| *timer == Timer::Heartbeat;
+    scope
+}
+
+/// n1 replaces n2 and n3 by nobody: alone, it would be a quorum that shares no server with theirs.
+fn membership(name: &'static str, budget: Budget) -> Scope<FullNode> {
+    let mut opening = leader();
+    opening.extend(impatience());
+    opening.push(Opening::Call(0, N1));
+    let about = "three voters become one by joint consensus, while another server may be elected";
+    let mut scope = scope::<FullNode>(name, about, budget, opening, vec![]);
+    scope.scripts.push(vec![Request::ChangeMembers { voters: vec![N1], learners: vec![] }]);
+    scope
+}
+
+fn transfer(name: &'static str, budget: Budget) -> Scope<FullNode> {
+    let mut scope =
+        scope::<FullNode>(name, "a write while the leader hands over", budget, leader(), vec![vec![put(1)]]);
+    scope.scripts.push(vec![Request::TransferLeadership(N2)]);
+    scope
+}
+
+fn follower_reads(name: &'static str, budget: Budget) -> Scope<FullNode> {
+    let scripts = vec![vec![put(1), Command::Get { key: 1 }]];
+    let mut scope = scope::<FullNode>(
+        name,
+        "a write, and then a read at a follower that may lack it",
+        budget,
+        leader(),
+        scripts,
+    );
+    scope.config.follower_reads = true;
+    scope
+}
+
+/// n3 is no member at first, and a further client asks for these members.
+fn with_spare(mut scope: Scope<FullNode>, voters: &[NodeId], learners: &[NodeId]) -> Scope<FullNode> {
+    (scope.config.members, scope.config.spares) = (vec![N1, N2], vec![N3]);
+    scope.scripts.push(vec![Request::ChangeMembers { voters: voters.into(), learners: learners.into() }]);
+    scope
+}

@@ -1,0 +1,159 @@
+//! Raft for a cluster whose members never change: requests are the state machine's commands, and the whole log is kept.
+use core::ops::Deref;
+
+use synod_protocol::{
+    Answer, Caller, Effect, Effects, Names, Node, NodeId, Quorum, Renamed, Replicated, StateMachine,
+};
+
+use crate::{
+    Config, Index, Log, Persistent, RaftEvent, RaftMessage, Record, Response, RoleName, Server, Term, Timer,
+    View,
+};
+
+/// A [`Server`] with nothing but a [`Config`]: Figure 2, pre-vote, sessions that never expire, and ReadIndex.
+///
+/// It reads no clock, sends nothing early or to itself, takes no snapshots, and applies entries in the step that commits them. That
+/// suits a lecture, and a node within a node that writes little.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Raft<S: StateMachine> {
+    server: Server<S>,
+    quorum: Quorum,
+}
+
+/// A node that is a [`Server`], or wraps one: what invariants and other observers need of it.
+pub trait AsServer<S: StateMachine>:
+    Node<
+        Message = RaftMessage<S::Command>,
+        Timer = Timer,
+        Event = RaftEvent,
+        Record = Record<S::Command>,
+        Durable = Persistent<S::Command>,
+        Request: From<S::Command>,
+    >
+{
+    fn server(&self) -> &Server<S>;
+    /// The command in a request, if it is one.
+    fn command(request: &Self::Request) -> Option<&S::Command>;
+    /// The part of a view that Figure 2 has.
+    fn basic_view(view: &Self::View) -> View;
+}
+
+impl<S: StateMachine> AsServer<S> for Server<S> {
+    fn server(&self) -> &Server<S> {
+        self
+    }
+
+    fn command(request: &Self::Request) -> Option<&S::Command> {
+        if let crate::Request::Command(command) = request { Some(command) } else { None }
+    }
+
+    fn basic_view(status: &Self::View) -> View {
+        let crate::Status {
+            role,
+            current_term,
+            voted_for,
+            leader,
+            last_log_index,
+            last_log_term,
+            commit_index,
+            ..
+        } = *status;
+        View { role, current_term, voted_for, leader, last_log_index, last_log_term, commit_index }
+    }
+}
+
+impl<S: StateMachine> AsServer<S> for Raft<S> {
+    fn server(&self) -> &Server<S> {
+        &self.server
+    }
+
+    fn command(command: &S::Command) -> Option<&S::Command> {
+        Some(command)
+    }
+
+    fn basic_view(view: &View) -> View {
+        *view
+    }
+}
+
+impl<S: StateMachine> Node for Raft<S> {
+    type Config = Config;
+    type Message = RaftMessage<S::Command>;
+    type Timer = Timer;
+    type Request = S::Command;
+    type Response = S::Output;
+    type Event = RaftEvent;
+    type Record = Record<S::Command>;
+    type Durable = Persistent<S::Command>;
+    type View = View;
+
+    fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
+        let server = out.nest(|out| Server::boot(id, &config.clone().into(), durable, out), hand_on);
+        Raft { server, quorum: Quorum::majority_of(&config.members) }
+    }
+
+    fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
+        out.nest(|out| self.server.on_message(from, message, out), hand_on);
+    }
+
+    fn on_timer(&mut self, timer: Timer, out: &mut Effects<Self>) {
+        out.nest(|out| self.server.on_timer(timer, out), hand_on);
+    }
+
+    fn on_request(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
+        out.nest(|out| self.server.on_client_request(from, command, out), hand_on);
+    }
+
+    fn view(&self) -> View {
+        Server::<S>::basic_view(&self.server.view())
+    }
+}
+
+fn hand_on<S: StateMachine>(effect: Effect<Server<S>>, out: &mut Effects<Raft<S>>) {
+    match effect {
+        Effect::Reply(to, Answer::Done(Response::Output(output))) => out.reply(to, output),
+        // A command gets another answer only if its session has expired, and none does here.
+        Effect::Reply(_, Answer::Done(_)) => {}
+        Effect::Reply(to, Answer::Elsewhere(hint)) => out.redirect(to, hint),
+        Effect::Send(to, message) => out.send(to, message),
+        Effect::Persist(record) => out.persist(record),
+        Effect::SetTimer(timer, after) => out.set_timer(timer, after),
+        Effect::CancelTimer(timer) => out.cancel_timer(timer),
+        Effect::Event(event) => out.note(event),
+    }
+}
+
+/// `Deref` alone would not let these be named as functions, as in `favourite(Raft::is_leader)`.
+macro_rules! as_of_the_server {
+    ($($name:ident: $result:ty),*) => {$(
+        #[doc = concat!("As [`Server::", stringify!($name), "`].")]
+        pub fn $name(&self) -> $result {
+            self.server.$name()
+        }
+    )*};
+}
+
+impl<S: StateMachine> Raft<S> {
+    /// The servers whose word it needs to be elected, to commit and to answer a read.
+    pub fn quorum(&self) -> &Quorum {
+        &self.quorum
+    }
+
+    as_of_the_server! {
+        id: NodeId, current_term: Term, voted_for: Option<NodeId>, log: &Log<S::Command>, commit_index: Index,
+        state_machine: &S, replicated: &Replicated<S>, role_name: RoleName, is_leader: bool, leader: Option<NodeId>
+    }
+}
+
+impl<S: StateMachine> Deref for Raft<S> {
+    type Target = Server<S>;
+    fn deref(&self) -> &Server<S> {
+        &self.server
+    }
+}
+
+impl<S: StateMachine> Renamed for Raft<S> {
+    fn renamed(&self, names: &Names) -> Self {
+        Raft { server: self.server.renamed(names), quorum: self.quorum.renamed(names) }
+    }
+}

@@ -1,0 +1,97 @@
+//! Reads at followers and learners (dissertation §6.4).
+//!
+//! The follower asks the leader, which confirms its leadership as for a read of its own, and answers with its commit index. The
+//! follower runs the query when it has applied that much.
+//!
+//! Question and answer carry the call itself. So an answer is never taken for that of a later read, even after a restart, and a
+//! follower keeps nothing for a question that is lost: the client asks again.
+use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine};
+
+use crate::{Body, Index, LastLog, RaftEvent, Response, Server, Term};
+
+/// A read that a follower answers when it has applied `index`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct FollowerRead<C> {
+    pub(crate) caller: Caller,
+    pub(crate) command: Shared<C>,
+    pub(crate) index: Index,
+}
+
+impl<S: StateMachine> Server<S> {
+    /// Asks the leader for an index, or sends the client there.
+    pub(crate) fn forward_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
+        match self.leader() {
+            Some(leader) if self.settings.follower_reads && caller.via == self.id => {
+                self.send(leader, Body::ReadIndex { caller, command: Shared::new(command.clone()) }, out);
+            }
+            leader => out.redirect(caller, leader),
+        }
+    }
+
+    pub(crate) fn on_read_index(
+        &mut self,
+        from: NodeId,
+        caller: Caller,
+        command: &S::Command,
+        out: &mut Effects<Self>,
+    ) {
+        if !self.settings.follower_reads || caller.via != from || !S::is_read_only(command) {
+            out.note(RaftEvent::IgnoredNonsense { from });
+        } else if self.is_leader() {
+            self.on_read(caller, command, out);
+        }
+    }
+
+    /// Answers a read that the leader may answer now: its own with the result, and a follower's with the commit index.
+    pub(crate) fn answer_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
+        if self.settings.follower_reads && caller.via != self.id {
+            let (command, committed) = (Shared::new(command.clone()), self.log().up_to(self.commit_index));
+            self.send_as_leader(caller.via, Body::ReadIndexReply { caller, command, committed }, out);
+        } else {
+            out.reply(caller, Response::Output(self.state_machine().query(command)));
+        }
+    }
+
+    pub(crate) fn on_read_index_reply(
+        &mut self,
+        from: NodeId,
+        term: Term,
+        caller: Caller,
+        command: &Shared<S::Command>,
+        committed: LastLog,
+        out: &mut Effects<Self>,
+    ) {
+        if caller.via != self.id || !S::is_read_only(command) {
+            return out.note(RaftEvent::IgnoredNonsense { from });
+        }
+        if term != self.current_term() || self.leader() != Some(from) {
+            return out.redirect(caller, self.leader());
+        }
+        // A client has one call open, so that its earlier reads need no answer.
+        self.follower_reads
+            .retain(|read| read.caller.client != caller.client || read.caller.number > caller.number);
+        self.follower_reads.push(FollowerRead {
+            caller,
+            command: command.clone(),
+            index: committed.last_log_index,
+        });
+        self.commit_if_present(committed, out);
+        self.answer_follower_reads(out);
+    }
+
+    /// Spec: Raft!AnswerFollowerRead · dissertation §6.4
+    pub(crate) fn answer_follower_reads(&mut self, out: &mut Effects<Self>) {
+        for read in self.follower_reads.extract_if(.., |read| read.index <= self.last_applied) {
+            let Caller { client, number, .. } = read.caller;
+            out.note(RaftEvent::AnsweredFollowerRead { index: read.index, client, number });
+            out.reply(read.caller, Response::Output(self.replicated.state_machine().query(&read.command)));
+        }
+    }
+
+    /// A follower that has lost its leader may not get the entries that its reads wait for.
+    pub(crate) fn redirect_follower_reads(&mut self, out: &mut Effects<Self>) {
+        for read in self.follower_reads.drain(..) {
+            out.redirect(read.caller, None);
+        }
+    }
+}

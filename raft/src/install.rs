@@ -1,0 +1,173 @@
+//! InstallSnapshot (§7, Figure 13): a follower that lacks entries which the leader has dropped gets its snapshot, in chunks.
+//!
+//! The follower writes each chunk to its disk, and always answers how much it has. The leader begins with a chunk without data, and
+//! goes on from the answer. So after a crash of either side the transfer continues where it was, and a follower that says nothing is
+//! sent no data.
+use alloc::{string::String, sync::Arc, vec::Vec};
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{Effects, NodeId, Shared, StateMachine};
+
+use crate::{
+    Body, Index, Outcome, RaftEvent, Record, Server, Snapshot, SnapshotHead, SnapshotRefusal, Term,
+    node::Role,
+};
+
+/// A part of a snapshot's state.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Chunk {
+    pub head: Arc<SnapshotHead>,
+    pub offset: usize,
+    pub data: Shared<String>,
+}
+
+impl Chunk {
+    /// The offset of the chunk that follows it.
+    pub fn end(&self) -> usize {
+        self.offset.saturating_add(self.data.len())
+    }
+
+    /// Could a leader of this term have sent it? No log comes near the last index.
+    fn makes_sense(&self, term: Term) -> bool {
+        (Term(1)..=term).contains(&self.head.last.last_log_term)
+            && self.head.last.last_log_index < Index(u64::MAX / 2)
+            && self.end() <= self.head.bytes
+            && self.head.members.make_sense()
+    }
+}
+
+/// The snapshot that a leader is sending to one follower.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Sending {
+    pub(crate) snapshot: Snapshot,
+    /// Where the last chunk ended.
+    pub(crate) sent: usize,
+    /// A heartbeat has asked about that chunk. Only then is a chunk sent again, so that repeated answers do not multiply chunks.
+    pub(crate) is_in_doubt: bool,
+}
+
+/// The leader's side.
+impl<S: StateMachine> Server<S> {
+    /// Asks how much of the snapshot the follower has. A snapshot that the log no longer continues is given up for the latest.
+    pub(crate) fn ask_about_snapshot(&mut self, follower: NodeId, out: &mut Effects<Self>) {
+        let (term, log) = (self.current_term(), &self.persistent.log);
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let (Some(progress), Some(latest)) = (leadership.followers.get_mut(follower), log.snapshot()) else {
+            return;
+        };
+        progress.sending.take_if(|sending| sending.snapshot.index() < log.base());
+        let sending = progress.sending.get_or_insert_with(|| {
+            out.note(RaftEvent::OfferedSnapshot { term, follower, index: latest.index() });
+            Sending { snapshot: latest.clone(), sent: 0, is_in_doubt: false }
+        });
+        sending.is_in_doubt = true;
+        let chunk = sending.chunk(sending.sent, 0);
+        self.send_chunk(follower, chunk, out);
+    }
+
+    /// The follower has `received` bytes, after a chunk that ended at `end`.
+    pub(crate) fn on_install_snapshot_reply(
+        &mut self,
+        from: NodeId,
+        term: Term,
+        index: Index,
+        end: usize,
+        received: usize,
+        out: &mut Effects<Self>,
+    ) {
+        let is_current = term == self.current_term();
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let Some(sending) = leadership.followers.get_mut(from).and_then(|progress| progress.sending.as_mut())
+        else {
+            return;
+        };
+        let is_latest = is_current && (index, end) == (sending.snapshot.index(), sending.sent);
+        if !is_latest || (received < end && !sending.is_in_doubt) {
+            return;
+        }
+        if received >= sending.snapshot.state.len() || !sending.snapshot.state.is_char_boundary(received) {
+            return out.note(RaftEvent::IgnoredNonsense { from });
+        }
+        let chunk = sending.chunk(received, self.settings.max_bytes_per_message.unwrap_or(usize::MAX));
+        (sending.sent, sending.is_in_doubt) = (chunk.end(), false);
+        self.send_chunk(from, chunk, out);
+    }
+
+    /// Spec: Raft!SendSnapshot · §7
+    fn send_chunk(&self, follower: NodeId, chunk: Chunk, out: &mut Effects<Self>) {
+        self.send_as_leader(follower, Body::InstallSnapshot(chunk), out);
+    }
+}
+
+impl Sending {
+    /// So many bytes from `offset` on, and the rest of the last character.
+    fn chunk(&self, offset: usize, bytes: usize) -> Chunk {
+        let rest = &self.snapshot.state[offset..];
+        let data = Shared::new(rest[..rest.ceil_char_boundary(bytes)].into());
+        Chunk { head: self.snapshot.head.clone(), offset, data }
+    }
+}
+
+/// The follower's side. Its last answer is that to an AppendEntries: its log now equals the leader's up to the snapshot.
+impl<S: StateMachine> Server<S> {
+    /// Spec: Raft!HandleChunk · §7
+    pub(crate) fn on_install_snapshot(
+        &mut self,
+        from: NodeId,
+        term: Term,
+        chunk: &Chunk,
+        out: &mut Effects<Self>,
+    ) {
+        if !chunk.makes_sense(term) {
+            return out.note(RaftEvent::IgnoredNonsense { from });
+        }
+        let (index, end) = (chunk.head.last.last_log_index, chunk.end());
+        out.note(RaftEvent::HandledChunk { term: self.current_term(), leader: from, index });
+        if term < self.current_term() {
+            return self.send(from, Body::AppendEntriesReply { round: 0, outcome: Outcome::StaleTerm }, out);
+        }
+        self.follow(from, out);
+        // Rule 6 of Figure 13: to install a snapshot of a prefix of the log would drop entries that were acknowledged.
+        if index <= self.commit_index || self.log().has(chunk.head.last) {
+            out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::OlderThanTheLog });
+            return self.send(
+                from,
+                Body::AppendEntriesReply { round: 0, outcome: Outcome::Matched { index } },
+                out,
+            );
+        }
+        if chunk.offset == self.log().received(&chunk.head) && !chunk.data.is_empty() {
+            if end == chunk.head.bytes {
+                return self.install(from, chunk, out);
+            }
+            self.persistent.write(Record::Chunk(chunk.clone()), out);
+        }
+        self.send(
+            from,
+            Body::InstallSnapshotReply { index, end, received: self.log().received(&chunk.head) },
+            out,
+        );
+    }
+
+    /// Rules 7 and 8 of Figure 13: the snapshot replaces the whole log, the state machine and the members, in one record.
+    ///
+    /// Spec: Raft!InstallSnapshot · §7
+    fn install(&mut self, leader: NodeId, last: &Chunk, out: &mut Effects<Self>) {
+        let parts: Vec<&str> =
+            self.log().chunks(&last.head).iter().chain([last]).map(|chunk| chunk.data.as_str()).collect();
+        let snapshot = Snapshot { head: last.head.clone(), state: Shared::new(parts.concat()) };
+        let index = snapshot.index();
+        let Some(state) = snapshot.read() else {
+            out.note(RaftEvent::IgnoredSnapshot { from: leader, index, why: SnapshotRefusal::Damaged });
+            // Any of the chunks may be the damaged one, so the transfer starts over when the leader next asks.
+            let nothing = Chunk { head: snapshot.head, offset: 0, data: Shared::new(String::new()) };
+            return self.persistent.write(Record::Chunk(nothing), out);
+        };
+        out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
+        self.persistent.write(Record::Snapshot { snapshot, base: index }, out);
+        self.restore(state);
+        self.adopt_members();
+        self.send(leader, Body::AppendEntriesReply { round: 0, outcome: Outcome::Matched { index } }, out);
+        self.answer_follower_reads(out);
+    }
+}

@@ -1,0 +1,139 @@
+//! A configuration of the cluster (§6): who votes, and which sets of servers are quorums.
+use alloc::vec::Vec;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{Caller, ClientId, Names, NodeId, Renamed, majority};
+
+use crate::Index;
+
+/// The members of a cluster. Each list is in ascending order.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Members {
+    voters: Vec<NodeId>,
+    /// In joint consensus the voters of C_old, and `voters` are those of C_new. Empty at any other time.
+    outgoing: Vec<NodeId>,
+    learners: Vec<NodeId>,
+    /// The latest call of each client that has changed the members lately, the oldest first. Without it, a late copy of a request
+    /// would undo the changes after it.
+    calls: Vec<(ClientId, u64)>,
+}
+
+/// So many clients are remembered in [`Members::calls`].
+const OPERATORS: usize = 16;
+
+impl Members {
+    pub fn new(voters: &[NodeId], learners: &[NodeId]) -> Members {
+        let (voters, learners) = (sorted(voters.to_vec()), sorted(learners.to_vec()));
+        Members { voters, outgoing: Vec::new(), learners, calls: Vec::new() }
+    }
+
+    pub fn voters(&self) -> &[NodeId] {
+        &self.voters
+    }
+
+    /// The voters of C_old during joint consensus.
+    pub fn outgoing(&self) -> &[NodeId] {
+        &self.outgoing
+    }
+
+    pub fn learners(&self) -> &[NodeId] {
+        &self.learners
+    }
+
+    pub fn is_joint(&self) -> bool {
+        !self.outgoing.is_empty()
+    }
+
+    /// Says whether the node's vote counts, in C_old or in C_new.
+    pub fn votes(&self, node: NodeId) -> bool {
+        self.voters.contains(&node) || self.outgoing.contains(&node)
+    }
+
+    /// All who get the log, each once.
+    pub fn all(&self) -> Vec<NodeId> {
+        let mut all = sorted([&self.voters[..], &self.outgoing, &self.learners].concat());
+        all.dedup();
+        all
+    }
+
+    /// Says whether the servers of which `holds` is true are a quorum. Joint consensus needs a majority of C_old and one of C_new.
+    pub fn is_quorum(&self, holds: impl Fn(NodeId) -> bool) -> bool {
+        let has_majority = |voters: &[NodeId]| {
+            voters.iter().filter(|&&voter| holds(voter)).count() >= majority(voters.len())
+        };
+        has_majority(&self.voters) && (!self.is_joint() || has_majority(&self.outgoing))
+    }
+
+    /// The greatest index after `known` that a quorum stores, if there is one.
+    pub(crate) fn stored_by_quorum(&self, known: Index, stored: impl Fn(NodeId) -> Index) -> Option<Index> {
+        let mut greatest = known;
+        for index in self.voters.iter().chain(&self.outgoing).map(|&voter| stored(voter)) {
+            if index > greatest && self.is_quorum(|voter| stored(voter) >= index) {
+                greatest = index;
+            }
+        }
+        (greatest > known).then_some(greatest)
+    }
+
+    /// The first step from these members to the `wanted` ones: C_old,new. Learners are in no quorum, and change in one step.
+    pub(crate) fn towards(&self, wanted: &Members, by: Caller) -> Members {
+        let outgoing = if self.voters == wanted.voters { Vec::new() } else { self.voters.clone() };
+        let mut calls = self.calls.clone();
+        calls.retain(|(client, _)| *client != by.client);
+        calls.push((by.client, by.number));
+        calls.drain(..calls.len().saturating_sub(OPERATORS));
+        Members { outgoing, calls, ..wanted.clone() }
+    }
+
+    /// C_new of C_old,new.
+    pub(crate) fn without_outgoing(&self) -> Members {
+        Members { outgoing: Vec::new(), ..self.clone() }
+    }
+
+    /// Says whether this call, or a later one of its client, has changed the members.
+    pub(crate) fn includes_call(&self, call: Caller) -> bool {
+        self.calls.iter().any(|(client, number)| *client == call.client && *number >= call.number)
+    }
+
+    /// Says whether this very call led to these members.
+    pub(crate) fn stem_from(&self, call: Caller) -> bool {
+        self.calls.last() == Some(&(call.client, call.number))
+    }
+
+    /// Says whether a correct leader can have made them: somebody votes, and nobody twice.
+    pub(crate) fn make_sense(&self) -> bool {
+        !self.voters.is_empty()
+            && [&self.voters, &self.outgoing].iter().all(|list| list.is_sorted_by(|a, b| a < b))
+    }
+}
+
+fn sorted(mut nodes: Vec<NodeId>) -> Vec<NodeId> {
+    nodes.sort_unstable();
+    nodes
+}
+
+impl Renamed for Members {
+    fn renamed(&self, names: &Names) -> Self {
+        let [voters, outgoing, learners] =
+            [&self.voters, &self.outgoing, &self.learners].map(|list| sorted(list.renamed(names)));
+        Members { voters, outgoing, learners, calls: self.calls.clone() }
+    }
+}
+
+/// `n1 n2 n3`; in joint consensus `n1 n2 n3 → n2 n3 n4`; with learners `n1 n2 n3 (learning: n4)`.
+impl fmt::Display for Members {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list = |nodes: &[NodeId]| {
+            nodes.iter().map(|node| alloc::format!("{node}")).collect::<Vec<_>>().join(" ")
+        };
+        if self.is_joint() {
+            write!(f, "{} → ", list(&self.outgoing))?;
+        }
+        f.write_str(&list(&self.voters))?;
+        if !self.learners.is_empty() {
+            write!(f, " (learning: {})", list(&self.learners))?;
+        }
+        Ok(())
+    }
+}

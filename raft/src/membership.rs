@@ -1,0 +1,219 @@
+//! Changing the members by joint consensus (§6, dissertation §4.2, §4.3).
+//!
+//! ```text
+//!   asked ──▶ new voters catch up ──▶ C_old,new in the log ──▶ C_new in the log ──▶ answered; a leader that
+//!             as learners             (then committed)         (then committed)     was removed steps down
+//!                  └── too late ──▶ denied
+//! ```
+//!
+//! A server goes by the latest members in its log, committed or not. Two leaders of one term are still impossible:
+//!
+//! 1. each quorum of C_old,new meets each quorum of C_old, and each one of C_new;
+//! 2. C_new is appended only when C_old,new is committed, and then nobody who knows only C_old can win;
+//! 3. a change begins only when the one before it is committed.
+use alloc::{collections::BTreeSet, sync::Arc};
+
+use synod_protocol::{Caller, Effects, Names, NodeId, Renamed, StateMachine};
+
+use crate::{Denial, Index, Members, Payload, RaftEvent, Response, Server, Timer, node::Role};
+
+/// The change that a leader is making.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Change {
+    /// The new voters get the log first, or nothing could be committed until they have it (dissertation §4.2.1). They have caught up
+    /// when they store `target`: what was committed at most an election timeout ago.
+    CatchingUp { caller: Caller, wanted: Arc<Members>, target: Index },
+    /// Nobody waits for a change that an earlier leader began, until its client asks again.
+    InLog { caller: Option<Caller> },
+}
+
+/// All servers.
+impl<S: StateMachine> Server<S> {
+    /// Goes by the latest members in the log. These are earlier ones again if an entry was cut.
+    pub(crate) fn adopt_members(&mut self) {
+        let latest = self.members_at(self.log().last_index());
+        if *latest != self.members {
+            self.members = latest.clone();
+        }
+    }
+
+    pub(crate) fn members_at(&self, index: Index) -> &Arc<Members> {
+        self.log().members_at(index).unwrap_or(&self.first_members)
+    }
+
+    /// Voters stand for election. So does a removed server until its removal is committed: it may be the only one with the latest
+    /// log (dissertation §4.2.2). Its own vote does not count.
+    pub(crate) fn may_campaign(&self) -> bool {
+        let changed_at = self.log().last_change();
+        let is_leaving =
+            changed_at > self.commit_index && self.members_at(changed_at.previous()).votes(self.id);
+        (self.members.votes(self.id) || is_leaving) && self.has_joined()
+    }
+
+    /// The change that a new leader finds in its log, and has to finish.
+    pub(crate) fn unfinished_change(&self) -> Option<Change> {
+        let is_open = self.members.is_joint() || self.log().last_change() > self.commit_index;
+        is_open.then_some(Change::InLog { caller: None })
+    }
+}
+
+/// The leader.
+impl<S: StateMachine> Server<S> {
+    pub(crate) fn on_change_members(&mut self, from: Caller, wanted: Members, out: &mut Effects<Self>) {
+        if let Some(denial) = self.flaw_of(&wanted) {
+            return self.deny(from, denial, out);
+        }
+        let (term, last_index, knows_all) =
+            (self.current_term(), self.log().last_index(), self.has_committed_in_its_term());
+        let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
+        // Until it has committed in its term, a leader cannot tell whether an earlier leader's change is still under way.
+        if !knows_all {
+            return out.redirect(from, None);
+        }
+        match &mut leadership.change {
+            Some(Change::InLog { caller }) if self.members.stem_from(from) => *caller = Some(from),
+            _ if self.members.includes_call(from) => out.reply(from, Response::MembersChanged),
+            Some(Change::CatchingUp { caller, .. }) if *caller == from => {}
+            None if leadership.transfer.is_none() => {
+                let wanted = Arc::new(wanted);
+                out.note(RaftEvent::BeganChange { term, wanted: wanted.clone() });
+                if let Some(timeout) = self.settings.catch_up_timeout {
+                    out.set_timer(Timer::CatchUp, timeout..timeout);
+                }
+                let newcomers = leadership.followers.add(wanted.all(), self.id, last_index);
+                leadership.change =
+                    Some(Change::CatchingUp { caller: from, wanted, target: self.commit_index });
+                for newcomer in newcomers {
+                    self.heartbeat_to(newcomer, out);
+                }
+                self.continue_change(out);
+            }
+            _ => self.deny(from, Denial::ChangeUnderWay, out),
+        }
+    }
+
+    fn flaw_of(&self, wanted: &Members) -> Option<Denial> {
+        let mut listed = BTreeSet::new();
+        for &node in wanted.voters().iter().chain(wanted.learners()) {
+            if !self.settings.knows(node) {
+                return Some(Denial::Stranger(node));
+            }
+            if !listed.insert(node) {
+                return Some(Denial::ListedTwice(node));
+            }
+        }
+        wanted.voters().is_empty().then_some(Denial::NoVoters)
+    }
+
+    /// Takes the change as far as what is stored and committed allows.
+    pub(crate) fn continue_change(&mut self, out: &mut Effects<Self>) {
+        while let Role::Leader(leadership) = &self.role
+            && let Some(change) = &leadership.change
+            && self.log().last_change() <= self.commit_index
+        {
+            match change.clone() {
+                Change::CatchingUp { .. } if self.laggard().is_some() => return,
+                Change::CatchingUp { caller, wanted, .. } => {
+                    out.cancel_timer(Timer::CatchUp);
+                    self.append_members(self.members.towards(&wanted, caller), Some(caller), out);
+                }
+                Change::InLog { caller } if self.members.is_joint() => {
+                    self.append_members(self.members.without_outgoing(), caller, out);
+                }
+                Change::InLog { caller } => self.finish_change(caller, out),
+            }
+        }
+    }
+
+    /// A new voter that has not caught up.
+    fn laggard(&self) -> Option<NodeId> {
+        let Role::Leader(leadership) = &self.role else { return None };
+        let Some(Change::CatchingUp { wanted, target, .. }) = &leadership.change else { return None };
+        let lags = |voter: &NodeId| {
+            !self.members.votes(*voter) && leadership.followers.match_index(*voter) < *target
+        };
+        wanted.voters().iter().copied().find(lags)
+    }
+
+    /// Spec: Raft!AppendMembers · §6
+    fn append_members(&mut self, members: Members, caller: Option<Caller>, out: &mut Effects<Self>) {
+        let Role::Leader(leadership) = &mut self.role else { return };
+        leadership.change = Some(Change::InLog { caller });
+        let (term, index, members) = (self.current_term(), self.log().last_index().next(), Arc::new(members));
+        out.note(RaftEvent::AppendedMembers { term, index, members: members.clone() });
+        let piece = self.append(Payload::Members(members), out);
+        self.adopt_members();
+        self.replicate(piece, out);
+    }
+
+    /// C_new is committed. A leader that is not in it has led until now without counting itself, and steps down (§6).
+    ///
+    /// Spec: Raft!StepDown · §6
+    fn finish_change(&mut self, caller: Option<Caller>, out: &mut Effects<Self>) {
+        let term = self.current_term();
+        out.note(RaftEvent::CommittedMembers {
+            term,
+            index: self.log().last_change(),
+            members: self.members.clone(),
+        });
+        if let Some(caller) = caller {
+            out.reply(caller, Response::MembersChanged);
+        }
+        // Removed servers get no further message. This one tells them that they need not stand for election.
+        self.ask_for_confirmation(out);
+        self.end_change();
+        if !self.members.votes(self.id) {
+            self.name_successor(out);
+            out.note(RaftEvent::WasRemoved { term });
+            self.become_follower(None, out);
+        }
+    }
+
+    /// A server that only keeps its distance to the leader has not caught up, so its target moves with each election timeout.
+    pub(crate) fn move_catch_up_target(&mut self) {
+        if let Role::Leader(leadership) = &mut self.role
+            && let Some(Change::CatchingUp { target, .. }) = &mut leadership.change
+        {
+            *target = self.commit_index;
+        }
+    }
+
+    pub(crate) fn on_catch_up_timeout(&mut self, out: &mut Effects<Self>) {
+        if let Role::Leader(leadership) = &self.role
+            && let Some(Change::CatchingUp { caller, .. }) = leadership.change
+            && let Some(laggard) = self.laggard()
+        {
+            self.deny(caller, Denial::NotCaughtUp(laggard), out);
+            self.end_change();
+        }
+    }
+
+    fn end_change(&mut self) {
+        let Role::Leader(leadership) = &mut self.role else { return };
+        leadership.change = None;
+        leadership.followers.keep_only(&self.members.all());
+    }
+}
+
+impl Change {
+    /// The leader steps down. The next one finishes the change, or begins it again when the client asks.
+    pub(crate) fn abandon<S: StateMachine>(self, out: &mut Effects<Server<S>>) {
+        out.cancel_timer(Timer::CatchUp);
+        if let Change::CatchingUp { caller, .. } | Change::InLog { caller: Some(caller) } = self {
+            out.redirect(caller, None);
+        }
+    }
+}
+
+impl Renamed for Change {
+    fn renamed(&self, names: &Names) -> Self {
+        match self {
+            Change::CatchingUp { caller, wanted, target } => Change::CatchingUp {
+                caller: caller.renamed(names),
+                wanted: Arc::new(wanted.renamed(names)),
+                target: *target,
+            },
+            Change::InLog { caller } => Change::InLog { caller: caller.renamed(names) },
+        }
+    }
+}

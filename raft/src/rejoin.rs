@@ -1,0 +1,89 @@
+//! A server that lost its disk joins anew.
+//!
+//! It has forgotten whom it voted for and what it acknowledged. If it simply went on, it could vote twice in a term, or for a
+//! candidate that lacks a committed entry. So a server whose disk was replaced ([`Effects::disk`]) is *blank*: it says nothing but
+//! `Join`. The leader appends an entry, commits it without that server, and admits it. From then on the server votes as if that
+//! entry, its *floor*, were in its log. That makes up for what it forgot:
+//!
+//! 1. The floor was committed after the disk was lost, so all that the old disk helped to commit stands before it. A candidate that
+//!    lacks any of it is less up-to-date than the floor, and gets no vote.
+//! 2. A candidate that got a vote of the old disk lacks the floor. By Leader Completeness it cannot win a later term than the floor's,
+//!    so that a second vote in such a term makes no second leader. In the floor's own term, no candidate has the floor.
+//!
+//! Deviation: the dissertation (§3.8) has such a server come back under a new name, by a change of members. That works here too.
+use synod_protocol::{Effects, NodeId, StateMachine};
+
+use crate::{Body, Index, LastLog, Payload, RaftEvent, RaftMessage, Record, Server, node::Role};
+
+/// What a leader remembers of a server that asked to join.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Admission {
+    disk: u64,
+    pub(crate) floor: Index,
+}
+
+/// The server with the new disk.
+impl<S: StateMachine> Server<S> {
+    pub(crate) fn is_blank(&self) -> bool {
+        self.disk > 0 && self.log().floor().is_none()
+    }
+
+    /// Says whether the server has all that an earlier disk of it may have held. Until then it does not stand for election.
+    pub fn has_joined(&self) -> bool {
+        !self.is_blank() && self.log().floor() <= Some(self.log().last())
+    }
+
+    /// Spec: Raft!AskToJoin, Raft!HandleAdmit
+    pub(crate) fn on_message_while_blank(
+        &mut self,
+        from: NodeId,
+        message: &RaftMessage<S::Command>,
+        out: &mut Effects<Self>,
+    ) {
+        match message.body {
+            Body::AppendEntries(_) | Body::Heartbeat { .. } | Body::InstallSnapshot(_) => {
+                out.note(RaftEvent::AskedToJoin { leader: from, disk: self.disk });
+                self.send(from, Body::Join { disk: self.disk }, out);
+            }
+            // An admission of an earlier disk has a floor from before this loss.
+            Body::Admit { disk, floor } if disk == self.disk && message.term >= self.current_term() => {
+                if message.term > self.current_term() {
+                    self.update_term(message.term, out);
+                }
+                out.note(RaftEvent::WasAdmitted { term: message.term, leader: from, floor });
+                let floor = LastLog { last_log_term: message.term, last_log_index: floor };
+                self.persistent.write(Record::Admitted { floor }, out);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The leader.
+impl<S: StateMachine> Server<S> {
+    /// The blank server answers each heartbeat with `Join`. The first one begins its admission, and a later one ends it.
+    ///
+    /// Spec: Raft!HandleJoin, Raft!SendAdmit
+    pub(crate) fn on_join(&mut self, from: NodeId, disk: u64, out: &mut Effects<Self>) {
+        let (term, last_index) = (self.current_term(), self.log().last_index());
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let Some(progress) = leadership.followers.get_mut(from) else { return };
+        match leadership.admissions.get(&from) {
+            Some(&Admission { disk: known, floor }) if known >= disk => {
+                if known == disk && floor <= self.commit_index {
+                    out.note(RaftEvent::Admitted { term, server: from, floor });
+                    self.send(from, Body::Admit { disk, floor }, out);
+                }
+            }
+            _ => {
+                let floor = last_index.next();
+                out.note(RaftEvent::BeganAdmission { term, server: from, floor });
+                progress.match_index = Index::ZERO;
+                progress.probe_from(floor);
+                leadership.admissions.insert(from, Admission { disk, floor });
+                let piece = self.append(Payload::NoOp, out);
+                self.replicate(piece, out);
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! What clients and operators ask of a [`Server`](crate::Server), and what they are told.
+use alloc::vec::Vec;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{ClientId, Data, NodeId};
+
+use crate::Members;
+
+/// A call. In a file, a command stands alone, without the name of its variant.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "C: Data", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Request<C> {
+    /// Makes exactly these servers the members (§6). Learners get the log, and do not vote.
+    ChangeMembers { voters: Vec<NodeId>, learners: Vec<NodeId> },
+    /// Makes this voter the leader (dissertation §3.10).
+    TransferLeadership(NodeId),
+    /// A command of the state machine. Read-only ones are answered without the log.
+    #[serde(untagged)]
+    Command(C),
+}
+
+impl<C> From<C> for Request<C> {
+    fn from(command: C) -> Self {
+        Request::Command(command)
+    }
+}
+
+/// The answer to a [`Request`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "O: Data", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Response<O> {
+    /// The new members are committed. Removed servers may be shut down.
+    MembersChanged,
+    LeadershipTransferred,
+    #[serde(rename = "denied_by_raft")]
+    Denied(Denial),
+    #[serde(untagged)]
+    Output(O),
+}
+
+/// Why this try of a call was not carried out. Another try of the same call may be, or may have been.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Denial {
+    NoVoters,
+    Stranger(NodeId),
+    ListedTwice(NodeId),
+    ChangeUnderWay,
+    NotCaughtUp(NodeId),
+    NotAVoter(NodeId),
+    TransferTimedOut(NodeId),
+    /// No client up to this one can open a session any more.
+    SessionExpired {
+        up_to: ClientId,
+    },
+}
+
+impl fmt::Display for Denial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Denial::NoVoters => f.write_str("nobody would be left to vote: name at least one voter"),
+            Denial::Stranger(node) => {
+                write!(f, "{node} is unknown: start the servers with it among their spares")
+            }
+            Denial::ListedTwice(node) => write!(f, "{node} is listed twice: it is one voter or one learner"),
+            Denial::ChangeUnderWay => {
+                f.write_str("the members or the leader are being changed: ask again later")
+            }
+            Denial::NotCaughtUp(node) => {
+                write!(f, "{node} did not catch up in time: see that it is up, or add it as a learner first")
+            }
+            Denial::NotAVoter(node) => write!(f, "{node} does not vote, so it cannot lead"),
+            Denial::TransferTimedOut(node) => {
+                write!(f, "{node} did not take over in time: see that it is up")
+            }
+            Denial::SessionExpired { up_to } => {
+                write!(f, "the session has expired: go on as a new client, with a number above {up_to}")
+            }
+        }
+    }
+}
+
+impl core::error::Error for Denial {}
+
+impl<C: fmt::Display> fmt::Display for Request<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Request::ChangeMembers { voters, learners } => {
+                write!(f, "members {}", Members::new(voters, learners))
+            }
+            Request::TransferLeadership(to) => write!(f, "transfer to {to}"),
+            Request::Command(command) => command.fmt(f),
+        }
+    }
+}
+
+impl<O: fmt::Debug> fmt::Display for Response<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Response::MembersChanged => f.write_str("members changed"),
+            Response::LeadershipTransferred => f.write_str("leadership transferred"),
+            Response::Denied(denial) => denial.fmt(f),
+            Response::Output(output) => write!(f, "{output:?}"),
+        }
+    }
+}

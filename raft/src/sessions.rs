@@ -1,0 +1,74 @@
+//! Sessions expire (dissertation §6.3), or their table would grow with each client that ever wrote.
+//!
+//! All servers must drop a session at the same place of the log, so time passes by entries: once in each `session_timeout` the
+//! leader appends [`Payload::ExpireSessions`], which drops the sessions without a write since the last such entry.
+//!
+//! A client without a session may be new, or may repeat a call that took effect before its session expired. Clients are therefore
+//! numbered in the order in which they come: one number, that of the latest client that expired, tells which to refuse.
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{ClientId, Effects, NodeId, Replicated, Seen, StateMachine};
+
+use crate::{Denial, Payload, RaftEvent, Server, Timer};
+
+/// The part of the replicated state that decides which sessions expire.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Expiry {
+    /// The latest call of each session when sessions last expired.
+    calls: Vec<(ClientId, u64)>,
+    expired_up_to: Option<ClientId>,
+}
+
+impl Expiry {
+    /// Drops the idle sessions, and returns how many they were.
+    pub(crate) fn expire<S: StateMachine>(&mut self, replicated: &mut Replicated<S>) -> u64 {
+        let mut expired = 0;
+        for &(client, number) in &self.calls {
+            if matches!(replicated.seen(client, number), Seen::Latest(_)) {
+                replicated.forget(client);
+                self.expired_up_to = self.expired_up_to.max(Some(client));
+                expired += 1;
+            }
+        }
+        // Nodes that are clients keep their numbers for ever, and are few.
+        self.calls =
+            replicated.sessions().filter(|(client, _)| *client < ClientId::of_node(NodeId(0))).collect();
+        expired
+    }
+
+    /// Why this client may not write, if it may not.
+    pub(crate) fn denial<S: StateMachine>(
+        &self,
+        client: ClientId,
+        replicated: &Replicated<S>,
+    ) -> Option<Denial> {
+        let up_to = self.expired_up_to.filter(|up_to| client <= *up_to)?;
+        // Any session has seen call 0, or a later one.
+        (replicated.seen(client, 0) == Seen::Never).then_some(Denial::SessionExpired { up_to })
+    }
+}
+
+impl<S: StateMachine> Server<S> {
+    pub(crate) fn arm_session_timeout(&self, out: &mut Effects<Self>) {
+        if let Some(timeout) = self.settings.session_timeout {
+            out.set_timer(Timer::Sessions, timeout..timeout);
+        }
+    }
+
+    /// Spec: Raft!AppendExpiry · dissertation §6.3
+    pub(crate) fn on_session_timeout(&mut self, out: &mut Effects<Self>) {
+        if !self.is_leader() {
+            return;
+        }
+        self.arm_session_timeout(out);
+        if self.replicated.sessions().len() > 0 {
+            out.note(RaftEvent::AppendedExpiry {
+                term: self.current_term(),
+                index: self.log().last_index().next(),
+            });
+            let piece = self.append(Payload::ExpireSessions, out);
+            self.replicate(piece, out);
+        }
+    }
+}

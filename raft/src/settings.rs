@@ -1,0 +1,196 @@
+//! All that can be set of a [`Server`](crate::Server): the [`Config`] of Figure 2, and what goes beyond it.
+use alloc::{collections::BTreeSet, vec::Vec};
+use core::{fmt, ops::Range, time::Duration};
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::NodeId;
+
+use crate::{Config, ConfigError};
+
+/// The settings of a cluster, the same for all its servers.
+///
+/// [`Settings::new`] suits a cluster that runs for long. `Settings::from(config)` turns everything off that a [`Config`] lacks,
+/// and so does a file that leaves a setting out. A limit of `None` is no limit. Bytes are those of
+/// [`Entry::weight`](crate::Entry::weight).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Settings {
+    /// The servers that vote until the log says otherwise.
+    pub members: Vec<NodeId>,
+    /// Election timeouts are drawn from this range (§5.2).
+    pub election_timeout: Range<Duration>,
+    /// How often an idle leader is heard.
+    pub heartbeat_interval: Duration,
+    /// The most entries that one AppendEntries carries.
+    pub max_entries_per_append: usize,
+    /// The most AppendEntries with entries that are on their way to one follower.
+    pub max_appends_in_flight: usize,
+
+    /// Tells clusters apart: a snapshot with another number is ignored.
+    #[serde(default)]
+    pub cluster: u64,
+    /// The other servers that may become members. Messages from anybody else are ignored.
+    #[serde(default)]
+    pub spares: Vec<NodeId>,
+    /// A change of members is refused if its new voters have not caught up after this time.
+    pub catch_up_timeout: Option<Duration>,
+
+    /// The leader writes its log while the followers write theirs, and heartbeats wait for no disk (dissertation §10.2.1).
+    #[serde(default)]
+    pub send_early: bool,
+    /// How often the election timeout may double while elections end without a leader.
+    #[serde(default)]
+    pub max_backoffs: u8,
+
+    /// A snapshot is taken when the entries since the last one outweigh it, and have at least so many bytes. `None`: never.
+    pub snapshot_after_bytes: Option<usize>,
+    /// The most entries that one step applies.
+    pub max_entries_per_apply: Option<usize>,
+    /// The most bytes of entries, or of a snapshot, in one message. A larger entry travels alone.
+    pub max_bytes_per_message: Option<usize>,
+    /// No further entries are sent to a follower while so many bytes are on their way to it.
+    pub max_bytes_in_flight: Option<usize>,
+    /// A leader asks clients to try again while it holds so many entries that it has not applied.
+    pub max_uncommitted_entries: Option<usize>,
+    /// The same in bytes, of the entries of its own term.
+    pub max_uncommitted_bytes: Option<usize>,
+
+    /// Turns lease reads on, and states their assumption: no clock is too fast or too slow by more than so many millionths.
+    /// `None`: each read is confirmed by a quorum, which needs no clock.
+    pub lease_drift_ppm: Option<u32>,
+    /// Followers answer reads, with a commit index that they get from the leader (dissertation §6.4).
+    #[serde(default)]
+    pub follower_reads: bool,
+    /// A session without a write expires after one to two times this. `None`: never.
+    pub session_timeout: Option<Duration>,
+}
+
+const MIB: usize = 1 << 20;
+
+impl Settings {
+    /// The timeouts of [`Config::new`], with snapshots, early sends and all limits. Leases and follower reads are off.
+    pub fn new(members: impl IntoIterator<Item = NodeId>) -> Settings {
+        Settings {
+            catch_up_timeout: Some(Duration::from_secs(60)),
+            send_early: true,
+            max_backoffs: 3,
+            snapshot_after_bytes: Some(MIB),
+            max_entries_per_apply: Some(4096),
+            max_bytes_per_message: Some(MIB),
+            max_bytes_in_flight: Some(4 * MIB),
+            max_uncommitted_entries: Some(16_384),
+            max_uncommitted_bytes: Some(64 * MIB),
+            session_timeout: Some(Duration::from_secs(3600)),
+            ..Config::new(members).into()
+        }
+    }
+
+    /// Says whether the node is a member or a spare.
+    pub fn knows(&self, node: NodeId) -> bool {
+        self.members.contains(&node) || self.spares.contains(&node)
+    }
+
+    /// How long a lease lasts on the leader's clock. Followers promise the shortest election timeout on theirs, which may be too
+    /// fast while the leader's is too slow.
+    pub fn lease(&self) -> Option<Duration> {
+        const MILLION: u32 = 1_000_000;
+        let drift = self.lease_drift_ppm?.min(MILLION);
+        Some(self.election_timeout.start.saturating_mul(MILLION - drift) / (MILLION + drift))
+    }
+
+    /// # Errors
+    /// What makes no sense, so that no cluster with these settings could work.
+    pub fn validate(&self) -> Result<(), SettingsError> {
+        self.config().validate().map_err(SettingsError::Config)?;
+        let mut known: BTreeSet<_> = self.members.iter().collect();
+        if let Some(spare) = self.spares.iter().find(|spare| !known.insert(spare)) {
+            return Err(SettingsError::SpareTwice(*spare));
+        }
+        let limits = [
+            ("max_entries_per_apply", self.max_entries_per_apply),
+            ("max_bytes_per_message", self.max_bytes_per_message),
+            ("max_bytes_in_flight", self.max_bytes_in_flight),
+            ("max_uncommitted_entries", self.max_uncommitted_entries),
+            ("max_uncommitted_bytes", self.max_uncommitted_bytes),
+        ];
+        if let Some((name, _)) = limits.into_iter().find(|(_, limit)| *limit == Some(0)) {
+            return Err(SettingsError::LimitOfZero(name));
+        }
+        match self.lease() {
+            Some(lease) if lease <= self.heartbeat_interval => Err(SettingsError::LeaseTooShort(lease)),
+            _ => Ok(()),
+        }
+    }
+
+    /// The part of the settings that Figure 2 needs.
+    pub fn config(&self) -> Config {
+        Config {
+            members: self.members.clone(),
+            election_timeout: self.election_timeout.clone(),
+            heartbeat_interval: self.heartbeat_interval,
+            max_entries_per_append: self.max_entries_per_append,
+            max_appends_in_flight: self.max_appends_in_flight,
+        }
+    }
+}
+
+/// Says whether `used` has come to the limit, if there is one.
+pub(crate) fn reaches(used: usize, limit: Option<usize>) -> bool {
+    limit.is_some_and(|limit| used >= limit)
+}
+
+impl From<Config> for Settings {
+    fn from(config: Config) -> Settings {
+        Settings {
+            members: config.members,
+            election_timeout: config.election_timeout,
+            heartbeat_interval: config.heartbeat_interval,
+            max_entries_per_append: config.max_entries_per_append,
+            max_appends_in_flight: config.max_appends_in_flight,
+            cluster: 0,
+            spares: Vec::new(),
+            catch_up_timeout: None,
+            send_early: false,
+            max_backoffs: 0,
+            snapshot_after_bytes: None,
+            max_entries_per_apply: None,
+            max_bytes_per_message: None,
+            max_bytes_in_flight: None,
+            max_uncommitted_entries: None,
+            max_uncommitted_bytes: None,
+            lease_drift_ppm: None,
+            follower_reads: false,
+            session_timeout: None,
+        }
+    }
+}
+
+/// Settings that make no sense.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum SettingsError {
+    Config(ConfigError),
+    SpareTwice(NodeId),
+    LimitOfZero(&'static str),
+    /// The stated drift leaves a lease of this length.
+    LeaseTooShort(Duration),
+}
+
+impl fmt::Display for SettingsError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SettingsError::Config(error) => error.fmt(f),
+            SettingsError::SpareTwice(node) => {
+                write!(f, "the spare {node} is listed twice, or is a member already")
+            }
+            SettingsError::LimitOfZero(name) => write!(f, "{name} must be at least 1, or null for no limit"),
+            SettingsError::LeaseTooShort(lease) => write!(
+                f,
+                "with this drift a lease lasts {lease:.1?}, and ends before a heartbeat renews it: raise election_timeout, or \
+                 set lease_drift_ppm to null"
+            ),
+        }
+    }
+}
+
+impl core::error::Error for SettingsError {}

@@ -1,0 +1,134 @@
+//! Disks that are slow: the leader writes beside its followers (dissertation §10.2.1), and elections back off.
+//!
+//! What a leader sends promises nothing about its disk, so it is sent early. Then followers may store an entry that the leader loses
+//! in a crash, and the leader must not count its own copy before that is durable. It finds out by a message to itself,
+//! [`Body::Stored`], which waits for the records before it as any ordinary message does.
+//!
+//! ```text
+//!   leader     append ─┬─ sync ───────── Stored ──┐
+//!   follower           └─▶ sync ───── reply ──────┴─▶ committed, after one sync and not after two
+//! ```
+use alloc::collections::VecDeque;
+use core::{ops::Range, time::Duration};
+
+use synod_protocol::{Effects, NodeId, StateMachine};
+
+use crate::{Body, Index, RaftEvent, RaftMessage, Server, Term, node::Role};
+
+/// What a leader knows of its own disk.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct OwnDisk {
+    /// The log is durable up to here.
+    stored: Index,
+    /// The indexes of the `Stored` messages that are on their way, in ascending order.
+    in_flight: VecDeque<Index>,
+    /// A heartbeat interval began with something in flight, and nothing became durable since.
+    stalled: bool,
+    /// At so many checks of the quorum in a row, the followers had committed without this disk and it had made no progress.
+    late_checks: u8,
+}
+
+/// A disk that is late at so many checks counts as hung.
+const HUNG_AFTER: u8 = 3;
+
+impl<S: StateMachine> Server<S> {
+    /// Sends a message of the leader, early if its term is durable: a server that lost its term in a crash could lead it again, with
+    /// other entries. Whoever got a vote from somebody else knows that, because RequestVote waited for the term.
+    pub(crate) fn send_as_leader(&self, to: NodeId, body: Body<S::Command>, out: &mut Effects<Self>) {
+        let Role::Leader(leadership) = &self.role else { return };
+        if leadership.was_voted_for || leadership.own_disk.stored > Index::ZERO {
+            self.send_early(to, body, out);
+        } else {
+            self.send(to, body, out);
+        }
+    }
+
+    /// Sends a message that promises nothing about this server's disk.
+    pub(crate) fn send_early(&self, to: NodeId, body: Body<S::Command>, out: &mut Effects<Self>) {
+        let message = RaftMessage { term: self.current_term(), body };
+        if self.settings.send_early { out.send_early(to, message) } else { out.send(to, message) }
+    }
+
+    /// Without early sends, a follower's acknowledgement shows that the leader's disk has the entry too. A leader that needs no
+    /// acknowledgement has to ask its disk as well, unless there is no other server that could ever hear of its commit index.
+    fn asks_own_disk(&self) -> bool {
+        self.settings.send_early || (self.is_only_voter() && !self.is_only_server())
+    }
+
+    /// How much of its own log the leader counts towards a quorum.
+    pub(crate) fn own_match_index(&self) -> Index {
+        match &self.role {
+            Role::Leader(leadership) if self.asks_own_disk() => leadership.own_disk.stored,
+            _ => self.log().last_index(),
+        }
+    }
+
+    /// Sends `Stored` for the whole log. As for a follower, only so many messages are on their way at once.
+    ///
+    /// Spec: Raft!SendStored · dissertation §10.2.1
+    pub(crate) fn ask_own_disk(&mut self, out: &mut Effects<Self>) {
+        let (index, asks) = (self.log().last_index(), self.asks_own_disk());
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let disk = &mut leadership.own_disk;
+        let asked = disk.in_flight.back().copied().unwrap_or(disk.stored);
+        if asks && asked < index && disk.in_flight.len() < self.settings.max_appends_in_flight {
+            disk.in_flight.push_back(index);
+            self.send(self.id, Body::Stored { index }, out);
+        }
+    }
+
+    /// Called with each heartbeat: the contract allows a harness to lose even a message to oneself.
+    pub(crate) fn ask_own_disk_again(&mut self, out: &mut Effects<Self>) {
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let disk = &mut leadership.own_disk;
+        if disk.stalled {
+            disk.in_flight.clear();
+        }
+        disk.stalled = !disk.in_flight.is_empty();
+        self.ask_own_disk(out);
+    }
+
+    /// The log of an earlier term may have been cut since, so only a message of this leadership counts.
+    ///
+    /// Spec: Raft!HandleStored · dissertation §10.2.1
+    pub(crate) fn on_stored(&mut self, term: Term, index: Index, out: &mut Effects<Self>) {
+        let is_of_this_log = term == self.current_term() && index <= self.log().last_index();
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let disk = &mut leadership.own_disk;
+        if !is_of_this_log || index <= disk.stored {
+            return;
+        }
+        out.note(RaftEvent::Stored { term, index });
+        (disk.stored, disk.stalled, disk.late_checks) = (index, false, 0);
+        while disk.in_flight.pop_front_if(|asked| *asked <= index).is_some() {}
+        self.ask_own_disk(out);
+        self.advance_commit_index(out);
+        self.answer_reads(out);
+        self.continue_change(out);
+    }
+
+    /// A leader whose disk hangs answers no client, because replies wait for its records, and its early heartbeats keep the others
+    /// from replacing it. It steps down if they commit without it. Where all disks are slow, it stays.
+    ///
+    /// Spec: Raft!StepDown
+    pub(crate) fn check_own_disk(&mut self, out: &mut Effects<Self>) {
+        let is_late = self.own_match_index() < self.commit_index && !self.is_only_voter();
+        let Role::Leader(leadership) = &mut self.role else { return };
+        let disk = &mut leadership.own_disk;
+        disk.late_checks = if is_late { disk.late_checks + 1 } else { 0 };
+        if disk.late_checks >= HUNG_AFTER {
+            self.name_successor(out);
+            out.note(RaftEvent::DiskHangs { term: self.current_term() });
+            self.become_follower(None, out);
+        }
+    }
+
+    /// How long to wait for the election that this server votes in. An election takes two syncs, the candidate's and the voter's. If
+    /// these take longer than the timeout, no election ever ends, so the timeout doubles with each one until a leader is heard.
+    pub(crate) fn back_off(&mut self) -> Range<Duration> {
+        let factor = 2_u32.saturating_pow(self.backoffs.into());
+        self.backoffs = self.backoffs.saturating_add(1).min(self.settings.max_backoffs);
+        let timeout = &self.settings.election_timeout;
+        timeout.start.saturating_mul(factor)..timeout.end.saturating_mul(factor)
+    }
+}

@@ -1,0 +1,129 @@
+//! Snapshots and compaction (§7): each server replaces applied entries by the state that they lead to.
+//!
+//! A snapshot is due when the entries since the last one outweigh it (dissertation §5.1.3). So the time for snapshots is in proportion
+//! to what clients write, and the disk holds a few times the state, however large that is.
+use alloc::{string::String, sync::Arc};
+use core::{hash::Hasher, time::Duration};
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{Digest, Effects, Image, Replicated, Shared, StateMachine};
+
+use crate::{Index, LastLog, Members, RaftEvent, Record, Server, Timer, node::Role, sessions::Expiry};
+
+/// The replicated state after some entry.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Snapshot {
+    pub head: Arc<SnapshotHead>,
+    /// The state machine and the sessions, as JSON. Without the sessions, a call that is tried again would take effect twice.
+    pub state: Shared<String>,
+}
+
+/// What is known of a snapshot before all of it has arrived. Servers that take one at the same index have equal heads.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct SnapshotHead {
+    pub cluster: u64,
+    /// lastIncludedIndex and lastIncludedTerm of Figure 13.
+    pub last: LastLog,
+    /// The members as of that entry.
+    pub members: Arc<Members>,
+    /// The length of the state.
+    pub bytes: usize,
+    pub checksum: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(bound = "")]
+struct State<S: StateMachine> {
+    replicated: Image<S>,
+    expiry: Expiry,
+}
+
+impl Snapshot {
+    /// The last entry that it replaces.
+    pub fn index(&self) -> Index {
+        self.head.last.last_log_index
+    }
+
+    /// `None` if the snapshot is damaged, or of another state machine.
+    pub(crate) fn read<S: StateMachine>(&self) -> Option<(Replicated<S>, Expiry)> {
+        if checksum(&self.state) != self.head.checksum {
+            return None;
+        }
+        let state: State<S> = serde_json::from_str(&self.state).ok()?;
+        Some((Replicated::restore(&state.replicated), state.expiry))
+    }
+}
+
+fn checksum(state: &str) -> u64 {
+    let mut digest = Digest::new(0);
+    digest.write(state.as_bytes());
+    digest.finish()
+}
+
+impl<S: StateMachine> Server<S> {
+    /// A snapshot is taken in a step of its own, so that the replies for the entries that made it due do not wait for it.
+    pub(crate) fn plan_snapshot(&self, out: &mut Effects<Self>) {
+        if self.is_snapshot_due() {
+            out.set_timer(Timer::Snapshot, Duration::ZERO..Duration::ZERO);
+        }
+    }
+
+    fn is_snapshot_due(&self) -> bool {
+        let Some(least) = self.settings.snapshot_after_bytes else { return false };
+        let last = self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes);
+        // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at least as many.
+        let (dropped, staying) =
+            (self.last_applied.0 - self.log().base().0, self.commit_index.0 - self.last_applied.0);
+        self.applied_bytes >= least && self.applied_bytes > last && dropped >= staying
+    }
+
+    /// Spec: Raft!TakeSnapshot · §7
+    pub(crate) fn take_snapshot(&mut self, out: &mut Effects<Self>) {
+        if !self.is_snapshot_due() {
+            return;
+        }
+        self.applied_bytes = 0;
+        let index = self.last_applied;
+        let Some(snapshot) = self.make_snapshot() else {
+            return out.note(RaftEvent::SnapshotFailed { index });
+        };
+        let base = self.first_needed().min(index);
+        out.note(RaftEvent::TookSnapshot { index, base, bytes: snapshot.head.bytes });
+        self.persistent.write(Record::Snapshot { snapshot, base }, out);
+    }
+
+    /// The log is dropped for good, so a snapshot counts only if it reads back as the very same state. JSON cannot carry a map
+    /// whose keys are tuples, nor tell `Some(None)` from `None`.
+    fn make_snapshot(&self) -> Option<Snapshot> {
+        let state = State { replicated: self.replicated.image(), expiry: self.expiry.clone() };
+        let state = serde_json::to_string(&state).ok()?;
+        let head = SnapshotHead {
+            cluster: self.settings.cluster,
+            last: self.log().up_to(self.last_applied),
+            members: self.members_at(self.last_applied).clone(),
+            bytes: state.len(),
+            checksum: checksum(&state),
+        };
+        let snapshot = Snapshot { head: Arc::new(head), state: Shared::new(state) };
+        snapshot.read().is_some_and(|(read, _)| read == self.replicated).then_some(snapshot)
+    }
+
+    /// The index after which entries stay. A leader keeps what followers lack that are no further behind than its last snapshot:
+    /// else the slowest one would get each snapshot in place of a few entries.
+    fn first_needed(&self) -> Index {
+        let Role::Leader(leadership) = &self.role else { return self.last_applied };
+        let will_have = leadership.followers.iter().map(|(_, progress)| match &progress.sending {
+            Some(sending) => sending.snapshot.index(),
+            None => progress.match_index,
+        });
+        will_have.filter(|index| *index >= self.log().snapshot_index()).min().unwrap_or(self.last_applied)
+    }
+
+    /// Goes on from the snapshot in the log, whose state this is.
+    pub(crate) fn restore(&mut self, state: (Replicated<S>, Expiry)) {
+        (self.replicated, self.expiry) = state;
+        self.commit_index = self.log().snapshot_index();
+        self.last_applied = self.commit_index;
+        self.applied_bytes = 0;
+    }
+}

@@ -1,0 +1,83 @@
+//! Leadership transfer (dissertation §3.10).
+//!
+//! The leader takes no more writes, waits until its successor has the whole log, and tells it to stand for election at once. That is
+//! as safe as an election timeout that comes early. If the successor has not taken over after two election timeouts, the leader goes on.
+use synod_protocol::{Caller, Effects, NodeId, StateMachine};
+
+use crate::{Body, Denial, RaftEvent, Response, Server, Term, Timer, node::Role};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Transfer {
+    pub(crate) to: NodeId,
+    pub(crate) caller: Caller,
+}
+
+impl<S: StateMachine> Server<S> {
+    /// The old leader sends the client on to the new one, which answers.
+    pub(crate) fn on_transfer_leadership(&mut self, from: Caller, to: NodeId, out: &mut Effects<Self>) {
+        let (term, transfer) = (self.current_term(), Transfer { to, caller: from });
+        let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
+        if to == self.id {
+            out.reply(from, Response::LeadershipTransferred);
+        } else if !self.members.votes(to) {
+            self.deny(from, Denial::NotAVoter(to), out);
+        } else if leadership.change.is_some() || leadership.transfer.is_some_and(|other| other != transfer) {
+            self.deny(from, Denial::ChangeUnderWay, out);
+        } else if leadership.transfer.replace(transfer).is_none() {
+            out.note(RaftEvent::BeganTransfer { term, to });
+            let timeout = self.settings.election_timeout.end.saturating_mul(2);
+            out.set_timer(Timer::Transfer, timeout..timeout);
+            self.continue_transfer(to, out);
+        }
+    }
+
+    /// Called whenever this follower has answered, so that a lost TimeoutNow is sent again.
+    pub(crate) fn continue_transfer(&mut self, follower: NodeId, out: &mut Effects<Self>) {
+        if let Role::Leader(leadership) = &self.role
+            && leadership.transfer.is_some_and(|transfer| transfer.to == follower)
+            && leadership.followers.match_index(follower) == self.log().last_index()
+        {
+            self.send_timeout_now(follower, out);
+        }
+    }
+
+    /// A leader that is about to step down picks the voter with the longest log, which spares the cluster an election timeout.
+    pub(crate) fn name_successor(&mut self, out: &mut Effects<Self>) {
+        let Role::Leader(leadership) = &self.role else { return };
+        let others = self.members.voters().iter().copied().filter(|voter| *voter != self.id);
+        if let Some(successor) = others.max_by_key(|voter| leadership.followers.match_index(*voter)) {
+            self.send_timeout_now(successor, out);
+        }
+    }
+
+    /// Spec: Raft!SendTimeoutNow · dissertation §3.10
+    fn send_timeout_now(&mut self, to: NodeId, out: &mut Effects<Self>) {
+        out.note(RaftEvent::SentTimeoutNow { term: self.current_term(), to });
+        self.renounce_lease();
+        self.send_as_leader(to, Body::TimeoutNow, out);
+    }
+
+    /// The successor asks for no pre-votes: the others hear their leader, and would refuse.
+    pub(crate) fn on_timeout_now(&mut self, term: Term, out: &mut Effects<Self>) {
+        if term == self.current_term() && !self.is_leader() && self.may_campaign() {
+            self.become_follower(None, out);
+            self.start_election(Body::RequestVoteAsSuccessor, out);
+        }
+    }
+
+    pub(crate) fn on_transfer_timeout(&mut self, out: &mut Effects<Self>) {
+        if let Role::Leader(leadership) = &mut self.role
+            && let Some(Transfer { to, caller }) = leadership.transfer.take()
+        {
+            self.deny(caller, Denial::TransferTimedOut(to), out);
+        }
+    }
+}
+
+impl Transfer {
+    /// The leader steps down, most likely because its successor asks for votes.
+    pub(crate) fn hand_on<S: StateMachine>(self, out: &mut Effects<Server<S>>) {
+        out.cancel_timer(Timer::Transfer);
+        out.redirect(self.caller, Some(self.to));
+    }
+}

@@ -1,0 +1,38 @@
+//! What traces and observers are shown of a server's state.
+use alloc::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::NodeId;
+
+use crate::{Index, Members, RoleName, Term};
+
+/// The view of a [`Raft`](crate::Raft): the state of Figure 2.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct View {
+    pub role: RoleName,
+    pub current_term: Term,
+    pub voted_for: Option<NodeId>,
+    /// Whom it believes to lead its term: itself, if it is the leader.
+    pub leader: Option<NodeId>,
+    pub last_log_index: Index,
+    pub last_log_term: Term,
+    pub commit_index: Index,
+}
+
+/// The view of a [`Server`](crate::Server): the fields of a [`View`], its snapshot and its members.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Status {
+    pub role: RoleName,
+    pub current_term: Term,
+    pub voted_for: Option<NodeId>,
+    pub leader: Option<NodeId>,
+    pub last_log_index: Index,
+    pub last_log_term: Term,
+    pub commit_index: Index,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub snapshot_index: Option<Index>,
+    /// `None` as long as they are those of the settings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub members: Option<Arc<Members>>,
+}
