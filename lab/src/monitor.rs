@@ -60,11 +60,22 @@ impl<N: Node> Clients<N> {
         Some(self.open.swap_remove(place))
     }
 
+    fn gave_up(&mut self, call: &ClientCall<N>) {
+        self.given_up += 1;
+        if let Some(operation) = self.operation.operation(call) {
+            self.monitor.gave_up(operation.client);
+        }
+    }
+
     fn returned(&mut self, at: Time, caller: Caller, response: &N::Response) -> Result<(), Violation> {
         let Some(mut call) = self.closed(caller.client) else { return Ok(()) };
         call.returned = Some((at, response.clone()));
         let Some(operation) = self.operation.operation(&call) else { return Ok(()) };
-        let Some(end) = operation.returned else { return Ok(()) };
+        let Some(end) = operation.returned else {
+            // The answer leaves open whether the call took effect.
+            self.gave_up(&ClientCall { returned: None, ..call });
+            return Ok(());
+        };
         match self.monitor.returned(operation.client, end.output) {
             Ok(None) => Ok(()),
             Ok(Some(alarm)) => Err(Violation::new("Linearizability", without_number(&alarm))),
@@ -96,11 +107,8 @@ impl<N: Node> Observer<N> for Clients<N> {
                 Answer::Elsewhere(_) => Ok(()),
             },
             What::GaveUp { caller } => {
-                self.given_up += 1;
-                if let Some(operation) =
-                    self.closed(caller.client).and_then(|call| self.operation.operation(&call))
-                {
-                    self.monitor.gave_up(operation.client);
+                if let Some(call) = self.closed(caller.client) {
+                    self.gave_up(&call);
                 }
                 Ok(())
             }

@@ -108,6 +108,12 @@ pub trait Simulated: Algorithm {
         true
     }
 
+    /// Whether an answer says that its client can make no further call. In a simulation, a new client then takes its place.
+    fn ends_session(response: &ResponseOf<Self>) -> bool {
+        let _ = response;
+        false
+    }
+
     /// How long a sweep waits after the heal for calls to take effect.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
@@ -446,6 +452,7 @@ pub(crate) fn described<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simula
         .comes_back(A::comes_back)
         .unsettled(A::unsettled)
         .takes_effect(A::takes_effect)
+        .ends_session(A::ends_session)
 }
 
 /// As [`serde_json::to_value`] does it, but by way of text: to write every type in yet another way would take longer to compile.

@@ -3,8 +3,7 @@
 //! A vote goes to whoever asks first, a tie is broken by time, and a leader looks only at how many followers have
 //! an entry. So of states that differ by the names of servers a model checker needs one.
 //!
-//! The exception is a leader that picks its successor among equally long logs: it takes the last name. A checker with symmetry
-//! follows one of these choices.
+//! That does not hold where a client names servers, or where a leader picks its successor among equally long logs.
 use alloc::{boxed::Box, sync::Arc};
 
 use synod_protocol::{Names, Renamed, Shared, StateMachine};

@@ -274,6 +274,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let Some(open) = client.open.take() else { return };
         client.via = via;
         client.alarm.cancel(&mut self.queue);
+        if (self.hooks.ends_session)(&response) {
+            self.replace_client(slot);
+        }
         let call = &mut self.calls[open.call];
         let (called, took_effect) = (call.called, (self.hooks.takes_effect)(&response));
         call.returned = Some((self.now, response));
@@ -309,17 +312,21 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Gives up a call. It stays open for ever, so that its client can make no other, and a new client takes the slot.
     fn give_up(&mut self, slot: u32) {
-        let next = ClientId(self.clients.slot_of.len() as u32 + 1);
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = client.open.take() else { return };
         let caller = Caller { client: client.id, number: client.number, via: client.via };
-        let alarm = client.alarm;
-        *client = Client { alarm, ..Client::new(&self.config, next) };
-        self.clients.slot_of.push(slot);
+        self.replace_client(slot);
         self.stream.emit(self.now, Place::Client(caller.client), What::GaveUp { caller }, &self.nodes);
         self.settle(&open);
         self.ended();
         self.think(slot);
+    }
+
+    fn replace_client(&mut self, slot: u32) {
+        let next = ClientId(self.clients.slot_of.len() as u32 + 1);
+        let client = &mut self.clients.slots[slot as usize];
+        *client = Client { alarm: client.alarm, ..Client::new(&self.config, next) };
+        self.clients.slot_of.push(slot);
     }
 
     /// Counts a call that has no result: it failed only if no copy of it can have reached a node.

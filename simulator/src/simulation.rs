@@ -93,6 +93,7 @@ pub(crate) struct Hooks<N: Node> {
     pub(crate) unsettled: fn(&N) -> Option<String>,
     pub(crate) disagreement: Option<Disagreement<N>>,
     pub(crate) takes_effect: fn(&N::Response) -> bool,
+    pub(crate) ends_session: fn(&N::Response) -> bool,
     pub(crate) predicates: Predicates<N>,
 }
 
@@ -185,6 +186,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
                 unsettled: |_| None,
                 disagreement: None,
                 takes_effect: |_| true,
+                ends_session: |_| false,
                 predicates: Predicates::default(),
             },
             now: Time::ZERO,
@@ -267,6 +269,13 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     #[must_use]
     pub fn takes_effect(mut self, takes_effect: fn(&N::Response) -> bool) -> Self {
         self.hooks.takes_effect = takes_effect;
+        self
+    }
+
+    /// Says whether an answer means that its client can make no further call. A new client then takes its place.
+    #[must_use]
+    pub fn ends_session(mut self, ends_session: fn(&N::Response) -> bool) -> Self {
+        self.hooks.ends_session = ends_session;
         self
     }
 

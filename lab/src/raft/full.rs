@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
 use synod_protocol::{Algorithm, ClientId, NodeId, Quorum, StateMachine, What, has_place, majority};
-use synod_raft::{AsServer, RaftEvent, RaftMessage, Request, Response, Settings, Watch};
+use synod_raft::{AsServer, Denial, RaftEvent, RaftMessage, Request, Response, Settings, Watch};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -82,6 +82,10 @@ impl Simulated for FullRaft {
 
     fn takes_effect(response: &Response<Output>) -> bool {
         matches!(response, Response::Output(_))
+    }
+
+    fn ends_session(response: &Response<Output>) -> bool {
+        matches!(response, Response::Denied(Denial::SessionExpired { .. }))
     }
 
     const FAULTS: &'static [Fault] = &Fault::EVERY;
