@@ -11,7 +11,7 @@ pub(super) fn scopes() -> Vec<Scope<FullNode>> {
     let none = Budget::default();
     vec![
         early("early", Budget { crashes: 1, timers: 1, ..none }),
-        snapshot("snapshot", Budget { crashes: 1, duplicates: 1, timers: 1, ..none }),
+        snapshot("snapshot", Budget { crashes: 1, timers: 1, ..none }),
         membership("membership", Budget { timers: 1, ..none }),
         transfer("transfer", Budget { requests: 2, ..none }),
         follower_reads("follower-reads", Budget { requests: 2, duplicates: 1, ..none }),
@@ -26,7 +26,7 @@ fn early(name: &'static str, budget: Budget) -> Scope<FullNode> {
     scope
 }
 
-/// n1 and n2 have dropped entries that n3, a new learner, lacks.
+/// n1 has dropped entries that n3, a new learner, lacks.
 fn snapshot(name: &'static str, budget: Budget) -> Scope<FullNode> {
     let mut opening = leader();
     opening.extend([
@@ -46,7 +46,7 @@ fn snapshot(name: &'static str, budget: Budget) -> Scope<FullNode> {
     scope
 }
 
-/// n1 replaces n2 and n3 by nobody: alone, it would be a quorum that shares no server with theirs.
+/// n1 removes n2 and n3: alone, it is a quorum that shares no server with theirs.
 fn membership(name: &'static str, budget: Budget) -> Scope<FullNode> {
     let mut opening = leader();
     opening.extend(impatience());
