@@ -13,6 +13,7 @@ pub(super) fn scopes() -> Vec<Scope<FullNode>> {
         early("early", Budget { crashes: 1, timers: 1, ..none }),
         snapshot("snapshot", Budget { crashes: 1, timers: 1, ..none }),
         membership("membership", Budget { timers: 1, ..none }),
+        joint("joint", Budget { timers: 1, ..none }),
         transfer("transfer", Budget { requests: 2, ..none }),
         follower_reads("follower-reads", Budget { requests: 2, duplicates: 1, ..none }),
     ]
@@ -55,6 +56,24 @@ fn membership(name: &'static str, budget: Budget) -> Scope<FullNode> {
     let mut scope = scope::<FullNode>(name, about, budget, opening, vec![]);
     scope.scripts.push(vec![Request::ChangeMembers { voters: vec![N1], learners: vec![] }]);
     scope
+}
+
+/// n1 has stepped down with C_old,new in its log. n2 knows only C_old, and has the vote of n3.
+fn joint(name: &'static str, budget: Budget) -> Scope<FullNode> {
+    let mut scope = membership(name, budget);
+    scope.opening.extend([
+        // The first check still sees the answers from before.
+        Opening::Fire(N1, Timer::CheckQuorum),
+        Opening::Fire(N1, Timer::CheckQuorum),
+        Opening::Fire(N2, Timer::Election),
+        Opening::Deliver("PreVote", N1),
+        Opening::Deliver("PreVote", N3),
+        Opening::Deliver("PreVoteReply", N2),
+        Opening::Deliver("RequestVote", N3),
+        Opening::Deliver("AppendEntries", N2),
+        Opening::Deliver("AppendEntries", N3),
+    ]);
+    Scope { about: "a server that knows C_old,new and one that knows only C_old stand for election", ..scope }
 }
 
 fn transfer(name: &'static str, budget: Budget) -> Scope<FullNode> {
