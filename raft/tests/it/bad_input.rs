@@ -187,19 +187,19 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
 }
 
 /// What it panics with, if it does.
-fn says_why(act: impl FnOnce()) -> Option<String> {
+pub(crate) fn says_why(act: impl FnOnce()) -> Option<String> {
     let panic = catch_unwind(AssertUnwindSafe(act)).err()?;
     let said = panic.downcast_ref::<String>().cloned();
     Some(said.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).unwrap_or_default())
 }
 
 /// Near the beginning, where messages meet, or mostly near the end of all numbers.
-fn number(at_end: bool) -> impl Strategy<Value = u64> + Clone {
+pub(crate) fn number(at_end: bool) -> impl Strategy<Value = u64> + Clone {
     let (few, many) = if at_end { (1, 4) } else { (9, 1) };
     prop_oneof![few => 0..4u64, many => select(vec![u64::MAX, u64::MAX - 1, u64::MAX / 2])]
 }
 
-fn command() -> impl Strategy<Value = Command> {
+pub(crate) fn command() -> impl Strategy<Value = Command> {
     (0..2u64, any::<bool>(), 0..3i64)
         .prop_map(|(key, reads, value)| if reads { get(key) } else { put(key, value) })
 }
@@ -213,7 +213,7 @@ fn entries(at_end: bool) -> impl Strategy<Value = Arc<[Entry<Command>]>> {
     vec(entry, 0..4).prop_map(Arc::from)
 }
 
-fn body(at_end: bool) -> impl Strategy<Value = Body<Command>> {
+pub(crate) fn body(at_end: bool) -> impl Strategy<Value = Body<Command>> {
     let last_log = move || (number(at_end), number(at_end)).prop_map(|(term, index)| last_log(term, index));
     let append = (number(at_end), number(at_end), entries(at_end), number(at_end), number(at_end));
     let conflict = (number(at_end), prop::option::of(number(at_end)), number(at_end));
@@ -265,7 +265,7 @@ fn whatever(at_end: bool) -> impl Strategy<Value = Whatever> {
 }
 
 /// Members that break Raft's own promises are found out: the only panics are these.
-const FOUND_OUT: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
+pub(crate) const FOUND_OUT: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
 
 proptest! {
     /// Whatever messages, timers and requests come, near the end of all numbers too: a server answers, ignores or

@@ -3,30 +3,32 @@ use std::ops::{Deref, DerefMut};
 
 use synod_kv::{Command, Output, Store, Value};
 use synod_protocol::{NodeId, by_hand};
-use synod_raft::{Body, Config, Index, Raft, RaftMessage, Term, Timer, Watch, invariants};
+use synod_raft::{AsServer, Body, Config, Index, Raft, RaftMessage, Term, Timer, Watch, invariants};
 
 pub(crate) type Server = Raft<Store>;
 pub(crate) type Wire = RaftMessage<Command>;
 pub(crate) type Envelope = by_hand::Envelope<Wire>;
 
-pub(crate) struct Cluster(by_hand::Cluster<Server, Watch<Store>>);
+pub(crate) struct Cluster<N: AsServer<Store> = Server>(pub(crate) by_hand::Cluster<N, Watch<Store>>);
 
-impl Deref for Cluster {
-    type Target = by_hand::Cluster<Server, Watch<Store>>;
+impl<N: AsServer<Store>> Deref for Cluster<N> {
+    type Target = by_hand::Cluster<N, Watch<Store>>;
     fn deref(&self) -> &Self::Target {
         &self.0
     }
 }
 
-impl DerefMut for Cluster {
+impl<N: AsServer<Store>> DerefMut for Cluster<N> {
     fn deref_mut(&mut self) -> &mut Self::Target {
         &mut self.0
     }
 }
 
-impl Drop for Cluster {
+impl<N: AsServer<Store>> Drop for Cluster<N> {
     fn drop(&mut self) {
-        assert!(std::thread::panicking() || !self.clock_was_read(), "Raft needs no clock");
+        let has_leases =
+            self.ids().any(|id| self.is_up(id) && self.node(id).server().settings().lease().is_some());
+        assert!(std::thread::panicking() || has_leases || !self.clock_was_read(), "only leases need a clock");
     }
 }
 
@@ -65,18 +67,20 @@ impl Cluster {
         cluster.settle(1);
         cluster
     }
+}
 
+impl<N: AsServer<Store>> Cluster<N> {
     pub(crate) fn leader(&self) -> Option<u32> {
-        self.ids().find(|&id| self.is_up(id) && self.node(id).is_leader())
+        self.ids().find(|&id| self.is_up(id) && self.node(id).server().is_leader())
     }
 
     /// The terms of the node's entries, the first first.
     pub(crate) fn terms(&self, id: u32) -> Vec<u64> {
-        self.node(id).log().iter().map(|(_, entry)| entry.term.0).collect()
+        self.node(id).server().log().iter().map(|(_, entry)| entry.term.0).collect()
     }
 
     pub(crate) fn commit_indexes(&self) -> Vec<Index> {
-        self.ids().map(|id| self.node(id).commit_index()).collect()
+        self.ids().map(|id| self.node(id).server().commit_index()).collect()
     }
 
     /// Hands a node a message that nobody sent.
@@ -101,7 +105,7 @@ impl Cluster {
     /// The leader hears nobody until it gives up.
     pub(crate) fn resign(&mut self, leader: u32) {
         self.isolate(leader);
-        while self.node(leader).is_leader() {
+        while self.node(leader).server().is_leader() {
             self.fire(leader, Timer::CheckQuorum);
         }
         self.heal();

@@ -1,4 +1,4 @@
-//! One binary: the paper's claims, dialogues that one would show in a lecture, and laws.
+//! One binary: the paper's claims, dialogues that one would show in a lecture, laws, and the scenarios of two courses.
 mod cluster;
 mod script;
 mod dialogues;
@@ -9,3 +9,4 @@ mod paper_elections;
 mod paper_replication;
 mod paper_safety;
 mod words;
+mod beyond;

@@ -31,7 +31,7 @@ impl dialogue::Stage for Stage {
     }
 }
 
-struct Raft;
+pub(crate) struct Raft;
 
 impl Words for Raft {
     type Node = Server;

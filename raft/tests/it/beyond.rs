@@ -1,0 +1,17 @@
+//! What goes beyond Figure 2: a file for each topic, and a test for each claim.
+pub(crate) mod servers;
+
+mod slow_disks;
+mod snapshots;
+mod install;
+mod membership;
+mod rejoin;
+mod transfer;
+mod leases;
+mod follower_reads;
+mod limits;
+mod sessions;
+mod known_bugs;
+mod bad_input;
+mod arbitrary_input;
+mod dialogues;

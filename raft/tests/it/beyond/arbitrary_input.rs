@@ -1,0 +1,204 @@
+//! Whatever comes, a server panics only by an assert that names its invariant.
+//!
+//! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real traffic of a cluster.
+use std::{cell::RefCell, collections::BTreeSet, sync::Arc, time::Duration};
+
+use proptest::{
+    collection::vec,
+    prelude::*,
+    sample::select,
+    test_runner::{Config, RngSeed, TestRunner},
+};
+use synod_kv::{Command, Store};
+use synod_protocol::{Caller, ClientId, Event, Shared, by_hand};
+use synod_raft::{
+    AppendEntries, Body, Chunk, Entry, Index, Members, Payload, RaftMessage, Request, Server, Term, Timer,
+};
+
+use super::{install::with_n3_behind, servers::*};
+use crate::{
+    bad_input::{self, FOUND_OUT, says_why},
+    cluster::n,
+};
+
+/// Members that lie can break Figure 3, so no observer watches.
+type Unwatched = by_hand::Cluster<Server<Store>, ()>;
+
+#[derive(Clone, Debug)]
+enum Action {
+    /// Without a term, the message has that of its receiver.
+    Hand {
+        from: u32,
+        term: Option<u64>,
+        body: Body<Command>,
+    },
+    Call {
+        client: u32,
+        number: u64,
+        request: Request<Command>,
+    },
+    FireAll(&'static [Timer]),
+    Deliver(usize),
+    Restart {
+        wipes: bool,
+    },
+}
+
+fn number() -> BoxedStrategy<u64> {
+    prop_oneof![3 => bad_input::number(false), 1 => 0..70u64].boxed()
+}
+
+/// One message of each kind that Figure 2 lacks, made of these parts.
+fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> Vec<Body<Command>> {
+    let (index, committed, command) = (Index(a), last(b, a), Shared::new(command));
+    let caller = Caller { client: ClientId(1), number: c, via: n(ids.first().copied().unwrap_or(1)) };
+    let members = Arc::new(Members::new(&nodes(ids), &[]));
+    let mut moved = real.clone();
+    let head = Arc::make_mut(&mut moved.head);
+    (head.last, head.members) = (last(1, a.min(u64::MAX / 2 - 1)), members.clone());
+    let mut part = Chunk {
+        offset: a as usize,
+        data: Shared::new("é€🦀".chars().take(b as usize).collect()),
+        ..real.clone()
+    };
+    Arc::make_mut(&mut part.head).bytes = c as usize;
+    let entries = [Payload::Members(members), Payload::ExpireSessions]
+        .map(|payload| Entry { term: Term(b), payload })
+        .into();
+    vec![
+        Body::AppendEntries(AppendEntries {
+            prev_log_index: index,
+            prev_log_term: Term(1),
+            entries,
+            leader_commit: Index(c),
+            round: 0,
+        }),
+        Body::Heartbeat { committed, round: c },
+        Body::HeartbeatReply { round: c },
+        Body::Stored { index },
+        Body::InstallSnapshot(moved),
+        Body::InstallSnapshot(part),
+        Body::InstallSnapshotReply { index, end: b as usize, received: c as usize },
+        Body::TimeoutNow,
+        Body::RequestVoteAsSuccessor(committed),
+        Body::ReadIndex { caller, command: command.clone() },
+        Body::ReadIndexReply { caller, command, committed },
+        Body::Join { disk: c },
+        Body::Admit { disk: c, floor: index },
+    ]
+}
+
+fn action() -> BoxedStrategy<Action> {
+    let real = with_n3_behind().snapshot_of(1);
+    let ids = |most| vec(1..=5u32, 0..=most);
+    let parts = ([number(), number(), number()], ids(3), bad_input::command(), 0..1000usize);
+    let beyond = parts.prop_map(move |(numbers, ids, command, kind)| {
+        let mut bodies = bodies(numbers, &ids, command, &real);
+        bodies.swap_remove(kind % bodies.len())
+    });
+    let body = prop_oneof![2 => beyond, 1 => bad_input::body(false)].boxed();
+    let request = prop_oneof![
+        4 => bad_input::command().prop_map(Request::from),
+        2 => Just(put_text(1, "é€🦀".repeat(9)).into()),
+        3 => (ids(3), ids(1)).prop_map(|(voters, learners)| members(&voters, &learners)),
+        1 => (0..6u32).prop_map(|to| Request::TransferLeadership(n(to))),
+    ];
+    prop_oneof![
+        4 => (0..=4u32, prop::option::weighted(0.1, number()), body).prop_map(|(from, term, body)| Action::Hand { from, term, body }),
+        5 => (select(&[0, 1, 2, u32::MAX]), number(), request.boxed()).prop_map(|(client, number, request)| Action::Call { client, number, request }),
+        4 => Just(Action::FireAll(&[Timer::Heartbeat, Timer::Apply, Timer::Snapshot, Timer::Election])),
+        3 => (0..TIMERS.len()).prop_map(|place| Action::FireAll(&TIMERS[place..=place])),
+        5 => (0..40usize).prop_map(Action::Deliver),
+        1 => prop::bool::weighted(0.3).prop_map(|wipes| Action::Restart { wipes }),
+    ]
+    .boxed()
+}
+
+fn act(cluster: &mut Unwatched, id: u32, action: Action) {
+    cluster.now = cluster.now.after(Duration::from_millis(20));
+    match action {
+        Action::Hand { from, term, body } => {
+            let term = term.map_or(cluster.node(id).current_term(), Term);
+            cluster.hand(from, id, RaftMessage { term, body });
+        }
+        Action::Call { client, number, request } => _ = cluster.call(id, client, number, request),
+        Action::FireAll(timers) => {
+            for &timer in timers {
+                if cluster.is_armed(id, timer) {
+                    cluster.fire(id, timer);
+                }
+            }
+        }
+        Action::Deliver(messages) => {
+            for _ in 0..messages {
+                // Invented members may name a server that does not exist.
+                cluster.drop_if(|it| it.to > n(4));
+                if !cluster.network.is_empty() {
+                    cluster.deliver_one(|_| true);
+                }
+            }
+        }
+        Action::Restart { wipes } => {
+            cluster.crash(id);
+            if wipes {
+                cluster.wipe(id);
+            }
+            cluster.restart(id);
+        }
+    }
+    for id in cluster.ids() {
+        let (server, disk) = (cluster.node(id), cluster.disk(id));
+        let log = server.log();
+        assert!(
+            (server.current_term(), log) == (disk.current_term, &disk.log),
+            "the disk says what memory says"
+        );
+        let indexes = [
+            log.base(),
+            log.snapshot_index(),
+            server.last_applied(),
+            server.commit_index(),
+            log.last_index(),
+        ];
+        assert!(indexes.is_sorted(), "{indexes:?}");
+    }
+}
+
+fn start(voters: u32, [send_early, has_leases]: [bool; 2]) -> Unwatched {
+    let mut settings = settings(voters, small_snapshots);
+    settings.spares = (voters + 1..=4).map(n).collect();
+    (settings.send_early, settings.lease_drift_ppm) = (send_early, has_leases.then_some(0));
+    (settings.follower_reads, settings.max_entries_per_apply) = (true, Some(2));
+    let mut cluster = Unwatched::with(settings, 4, |_| Ok(()));
+    cluster.now = cluster.now.after(Duration::from_secs(1));
+    cluster.fire(1, Timer::Election);
+    cluster.deliver();
+    cluster
+}
+
+#[test]
+fn servers_survive_whatever_comes() {
+    let config = Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };
+    let mut runner = TestRunner::new(Config { cases: config.cases * 8, ..config });
+    let noted = RefCell::new(BTreeSet::new());
+    let cases = (1..=3u32, any::<[bool; 2]>(), vec((1..=6u32, action()), 0..150));
+    let outcome = runner.run(&cases, |(voters, switches, actions)| {
+        let mut cluster = start(voters, switches);
+        let said = says_why(|| {
+            for (id, action) in actions {
+                // The numbers that no server has stand for the leader, where most can go wrong.
+                let leader = cluster.ids().find(|id| cluster.node(*id).is_leader()).unwrap_or(1);
+                act(&mut cluster, if id > 4 { leader } else { id }, action);
+            }
+        });
+        noted.borrow_mut().extend(cluster.events().iter().map(|(_, event)| event.name()));
+        prop_assert!(said.iter().all(|said| FOUND_OUT.iter().any(|name| said.starts_with(name))), "{said:?}");
+        Ok(())
+    });
+    outcome.unwrap_or_else(|failure| panic!("{failure}"));
+    let deep = "offered_snapshot installed_snapshot ignored_snapshot was_removed admitted read_by_lease answered_follower_read \
+                expired_sessions out_of_terms";
+    for event in deep.split(' ') {
+        assert!(noted.borrow().contains(event), "no case came as far as {event}");
+    }
+}
