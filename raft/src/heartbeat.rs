@@ -68,6 +68,14 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// Tells all followers the commit index, also those whose acknowledgements are still on their way.
+    pub(crate) fn announce_commit(&self, out: &mut Effects<Self>) {
+        let Role::Leader(leadership) = &self.role else { return };
+        for (follower, progress) in leadership.followers.iter() {
+            self.send_heartbeat(*follower, progress.next_index.previous(), out);
+        }
+    }
+
     /// The heartbeat follows `previous`, which the follower is believed to have.
     ///
     /// Spec: Raft!SendBareHeartbeat · §5.2

@@ -160,7 +160,7 @@ impl<S: StateMachine> Server<S> {
             out.reply(caller, Response::MembersChanged);
         }
         // Removed servers get no further message. This one tells them that they need not stand for election.
-        self.ask_for_confirmation(out);
+        self.announce_commit(out);
         self.end_change();
         if !self.members.votes(self.id) {
             self.name_successor(out);

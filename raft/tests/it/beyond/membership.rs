@@ -155,10 +155,10 @@ fn a_learner_gets_the_log_and_is_in_no_quorum() {
 
 /// hashicorp/raft 398.
 #[test]
-fn learners_and_spares_never_stand_for_election() {
+fn removed_servers_learners_and_spares_never_stand_for_election() {
     let mut cluster = led(3, usual);
     cluster.check(1, members(&[1, 2], &[4]), CHANGED);
-    for id in [4, 5] {
+    for id in [3, 4, 5] {
         cluster.elect(id);
         cluster.hand(1, id, 1, Body::TimeoutNow);
         assert_eq!(cluster.node(id).role_name(), RoleName::Follower, "n{id}");
