@@ -116,6 +116,9 @@ impl Settings {
         if let Some((name, _)) = limits.into_iter().find(|(_, limit)| *limit == Some(0)) {
             return Err(SettingsError::LimitOfZero(name));
         }
+        if self.session_timeout == Some(Duration::ZERO) {
+            return Err(SettingsError::LimitOfZero("session_timeout"));
+        }
         match self.lease() {
             Some(lease) if lease <= self.heartbeat_interval => Err(SettingsError::LeaseTooShort(lease)),
             _ => Ok(()),

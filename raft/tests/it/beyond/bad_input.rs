@@ -1,5 +1,5 @@
 //! Messages, requests and settings that make no sense are refused, or ignored with a note.
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use synod_kv::Command;
 use synod_protocol::{Caller, ClientId, Shared};
@@ -208,5 +208,6 @@ fn impossible_settings_are_refused() {
     check(|it| it.max_bytes_in_flight = Some(0), "max_bytes_in_flight");
     check(|it| it.max_uncommitted_entries = Some(0), "max_uncommitted_entries");
     check(|it| it.max_uncommitted_bytes = Some(0), "max_uncommitted_bytes");
+    check(|it| it.session_timeout = Some(Duration::ZERO), "session_timeout");
     assert_eq!(settings(3, |it| it.spares.push(n(2))).validate(), Err(SettingsError::SpareTwice(n(2))));
 }
