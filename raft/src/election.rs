@@ -66,6 +66,7 @@ impl<S: StateMachine> Server<S> {
         for peer in self.other_voters() {
             self.send(peer, Body::pre_vote(self.campaigns, self.log().last()), out);
         }
+        self.plan_to_ask_again(out);
         self.count_votes(out);
     }
 
@@ -208,13 +209,17 @@ impl<S: StateMachine> Server<S> {
         let why = Why((!granted).then(|| self.refusal(term, other, self.leader(), is_bound)));
         out.note(RaftEvent::Voted { term: current_term, candidate: from, granted, why });
         if granted {
+            // A repeated request belongs to the same election, whose timeout is running and must not double again.
+            let has_backed_off = self.voted_for().is_some() && self.backoffs > 0;
             if self.voted_for().is_none() {
                 // Before the reply: else a crash could let this server vote again in this term.
                 self.persistent.write(Record::Vote { current_term, voted_for: Some(from) }, out);
             }
             self.become_follower(None, out);
             // "… without receiving AppendEntries RPC from current leader or granting vote to candidate".
-            out.set_timer(Timer::Election, self.back_off());
+            if !has_backed_off {
+                out.set_timer(Timer::Election, self.back_off());
+            }
         }
         self.send(from, Body::RequestVoteReply { granted }, out);
     }

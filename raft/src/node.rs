@@ -88,6 +88,8 @@ pub enum Timer {
     Transfer,
     /// The leader lets idle sessions expire.
     Sessions,
+    /// A campaign repeats its question.
+    AskAgain,
 }
 
 impl<S: StateMachine> Node for Server<S> {
@@ -200,6 +202,7 @@ impl<S: StateMachine> Node for Server<S> {
             Timer::CatchUp => self.on_catch_up_timeout(out),
             Timer::Transfer => self.on_transfer_timeout(out),
             Timer::Sessions => self.on_session_timeout(out),
+            Timer::AskAgain => self.ask_again(out),
         }
     }
 

@@ -38,7 +38,8 @@ pub struct Settings {
     /// The leader writes its log while the followers write theirs, and heartbeats wait for no disk (dissertation §10.2.1).
     #[serde(default)]
     pub send_early: bool,
-    /// How often the election timeout may double while elections end without a leader.
+    /// How often the election timeout may double while elections end without a leader. Above 0, a campaign also repeats
+    /// its question once in each heartbeat interval.
     #[serde(default)]
     pub max_backoffs: u8,
 

@@ -13,7 +13,7 @@ use core::{ops::Range, time::Duration};
 
 use synod_protocol::{Effects, NodeId, StateMachine};
 
-use crate::{Body, Index, RaftEvent, RaftMessage, Server, Term, node::Role};
+use crate::{Body, Index, RaftEvent, RaftMessage, Server, Term, Timer, node::Role};
 
 /// What a leader knows of its own disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -130,5 +130,28 @@ impl<S: StateMachine> Server<S> {
         self.backoffs = self.backoffs.saturating_add(1).min(self.settings.max_backoffs);
         let timeout = &self.settings.election_timeout;
         timeout.start.saturating_mul(factor)..timeout.end.saturating_mul(factor)
+    }
+
+    /// Where elections back off, one that fails costs seconds, so a lost message must not make it fail.
+    pub(crate) fn plan_to_ask_again(&self, out: &mut Effects<Self>) {
+        if self.settings.max_backoffs > 0 {
+            out.set_timer(
+                Timer::AskAgain,
+                self.settings.heartbeat_interval..self.settings.heartbeat_interval,
+            );
+        }
+    }
+
+    /// Repeats the campaign's question to the voters that have not said yes: servers retry their RPCs (§5.1).
+    pub(crate) fn ask_again(&self, out: &mut Effects<Self>) {
+        let (granted, question) = match &self.role {
+            Role::PreCandidate { granted } => (granted, Body::pre_vote(self.campaigns, self.log().last())),
+            Role::Candidate { granted } => (granted, Body::RequestVote(self.log().last())),
+            Role::Follower { .. } | Role::Leader(_) => return,
+        };
+        for voter in self.other_voters().filter(|voter| !granted.contains(voter)) {
+            self.send(voter, question.clone(), out);
+        }
+        self.plan_to_ask_again(out);
     }
 }

@@ -61,6 +61,7 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn on_timeout_now(&mut self, term: Term, out: &mut Effects<Self>) {
         if term == self.current_term() && !self.is_leader() && self.may_campaign() {
             self.become_follower(None, out);
+            out.cancel_timer(Timer::AskAgain);
             self.start_election(Body::RequestVoteAsSuccessor, out);
         }
     }

@@ -27,6 +27,7 @@ pub(crate) const TIMERS: &[Timer] = &[
     Timer::CatchUp,
     Timer::Transfer,
     Timer::Sessions,
+    Timer::AskAgain,
 ];
 
 pub(crate) fn value(number: i64) -> Told {

@@ -159,6 +159,8 @@ fn a_leader_whose_disk_is_late_but_moves_stays() {
 fn fail_to_elect(cluster: &mut Servers) -> [u128; 2] {
     cluster.fire(1, Timer::Election);
     cluster.deliver_but("RequestVoteReply");
+    cluster.fire(1, Timer::AskAgain);
+    cluster.deliver_but("RequestVoteReply");
     cluster.network.clear();
     [1, 2].map(|id| {
         let effects = cluster.told.iter().filter(|done| done.node.0 == id).flat_map(|done| &done.effects);
@@ -179,4 +181,21 @@ fn election_timeouts_double_up_to_a_limit_until_there_is_a_leader() {
     cluster.elect(1);
     cluster.resign(1);
     assert_eq!(fail_to_elect(&mut cluster), [150; 2]);
+}
+
+#[test]
+fn a_campaign_repeats_the_questions_that_were_lost() {
+    let mut cluster = booted(4, usual);
+    cluster.fire(1, Timer::Election);
+    for kind in ["PreVote", "RequestVote"] {
+        cluster.drop_if(|it| it.to.0 > 2);
+        cluster.deliver();
+        cluster.fire(1, Timer::AskAgain);
+        assert_eq!(cluster.kinds_on_the_way(), [(1, 3, kind), (1, 4, kind)]);
+        cluster.deliver_link(1, 3);
+        cluster.deliver_link(3, 1);
+    }
+    assert_eq!((cluster.leader(), cluster.node(1).current_term().0), (Some(1), 1));
+    cluster.fire(1, Timer::AskAgain);
+    assert!(!cluster.is_armed(1, Timer::AskAgain));
 }
