@@ -10,3 +10,4 @@ mod paper_replication;
 mod paper_safety;
 mod words;
 mod beyond;
+mod conformance;

@@ -1,0 +1,10 @@
+//! The scenarios of the MIT labs and of DSLabs, in virtual time. `docs/raft-conformance.md` says which test stands for which of theirs.
+mod world;
+mod clients;
+mod steps;
+
+mod agreement;
+mod crashes;
+mod store;
+mod dslabs;
+mod walks;

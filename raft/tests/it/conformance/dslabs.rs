@@ -1,0 +1,154 @@
+//! The runs of DSLabs' lab 3 that MIT's labs lack. That lab asks of Multi-Paxos what these tests ask of Raft.
+use super::{
+    clients::append,
+    world::{
+        Network::{self, Reliable, VeryLossy},
+        World, play,
+    },
+};
+use crate::{
+    beyond::servers::{DONE, led, put_text, usual},
+    cluster::{get, holds, put},
+};
+
+#[test]
+fn clients_that_take_turns_see_each_others_writes() {
+    for network in [Reliable, VeryLossy] {
+        play(3, usual, &|world| {
+            world.network = network;
+            for number in 0..50 {
+                world.call(put(1, number));
+                assert_eq!(world.call(get(1)), holds(number));
+            }
+        });
+    }
+}
+
+#[test]
+fn a_server_that_changes_sides_brings_the_latest_write_along() {
+    play(5, usual, &|world| {
+        world.move_to(1, &[4, 5]);
+        world.call(put(1, 7));
+        world.move_to(1, &[1, 2]);
+        world.connect(&[4, 5]);
+        assert_eq!(world.call(get(1)), holds(7));
+    });
+}
+
+#[test]
+fn clients_that_write_at_once_then_all_read_the_same() {
+    for network in [Reliable, VeryLossy] {
+        play(3, usual, &|world| {
+            world.network = network;
+            for round in 0..20 {
+                for nth in 0..15 {
+                    world.add_client(None, vec![put(1, 15 * round + nth)]);
+                }
+                world.finish(5000);
+                let readers = [(); 15].map(|()| world.add_client(None, vec![get(1)]));
+                world.finish(5000);
+                assert_eq!(readers.map(|reader| world.output(reader)), [world.output(readers[0]); 15]);
+            }
+        });
+    }
+}
+
+#[test]
+fn concurrent_appends_take_effect_once_each() {
+    for network in [Reliable, VeryLossy] {
+        play(3, usual, &|world| {
+            world.network = network;
+            world.add_appenders(25, 5);
+            world.check_appends(125);
+        });
+    }
+}
+
+#[test]
+fn an_agreement_takes_few_messages() {
+    play(5, usual, &|world| {
+        world.add_appenders(1, 500);
+        world.check_appends(500);
+        assert!(world.traffic.messages <= 500 * 10, "{}", world.traffic.messages);
+    });
+}
+
+#[test]
+fn large_values_are_dropped_even_while_a_server_is_cut_off() {
+    const MB: usize = 1_000_000;
+    play(3, usual, &|world| {
+        world.agree();
+        world.cut(&[3]);
+        for _ in 0..20 {
+            world.call(put_text(1, "x".repeat(MB)));
+            world.check_logs_within(4 * MB + 1000);
+        }
+        world.heal();
+        world.run(4000);
+        world.servers.check_caught_up(3, 1);
+        world.check_logs_within(3 * MB + 1000);
+        world.check_snapshots_within(MB + 1000);
+    });
+}
+
+#[track_caller]
+fn check_no_call_took(world: &World, ms: u64) {
+    let longest = world.waits().max().expect("calls were made");
+    assert!(longest < ms, "a call took {longest} ms");
+}
+
+#[test]
+fn one_partition_delays_no_call_for_long() {
+    play(5, usual, &|world| {
+        world.add_busy_clients(5, 5, 10);
+        world.run(1000);
+        let minority = world.roles::<2>();
+        world.move_to(1, &minority);
+        world.run(1000);
+        world.heal();
+        world.run(1000);
+        world.finish(2000);
+        check_no_call_took(world, 2000);
+    });
+}
+
+/// Every 2.5 s two random servers are split off, and each third time none. Five clients stay with the majority.
+fn repartition(world: &mut World, network: Network, pause_ms: u64, seconds: u64) {
+    world.network = network;
+    world.add_busy_clients(5, 5, pause_ms);
+    world.clients.iter_mut().for_each(|client| client.side = Some(0));
+    for round in 0..seconds * 1000 / 2500 {
+        let servers = world.shuffled();
+        world.move_to(1, &servers[..if round % 3 == 2 { 0 } else { 2 }]);
+        world.run(2500);
+        world.heal();
+    }
+    world.finish(5000);
+}
+
+#[test]
+fn constant_repartitioning_delays_no_call_for_long() {
+    for network in [Reliable, VeryLossy] {
+        play(5, usual, &|world| {
+            repartition(world, network, 10, 30);
+            check_no_call_took(world, 2000);
+        });
+    }
+}
+
+#[test]
+fn clients_without_a_pause_leave_no_deadlock() {
+    play(5, usual, &|world| {
+        repartition(world, VeryLossy, 0, 50);
+        world.agree();
+    });
+}
+
+/// One step takes the call, and one learns of the sync.
+#[test]
+fn a_single_server_answers_three_calls_in_six_steps() {
+    let mut cluster = led(1, |it| it.spares.clear());
+    cluster.told.clear();
+    (0..3).for_each(|number| cluster.check(1, append(1, 1, number), DONE));
+    assert_eq!(cluster.told.len(), 6);
+}

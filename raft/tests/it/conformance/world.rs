@@ -1,0 +1,245 @@
+//! A cluster in the hand with a clock, disks that take time, and a seeded network. Times are in milliseconds.
+use std::{collections::BTreeMap, mem, ops::Range};
+
+use synod_kv::Command;
+use synod_protocol::{Caller, Effect, Event, Message, Time, by_hand, stir};
+use synod_raft::{Settings, Timer};
+
+use super::clients::Client;
+use crate::{
+    beyond::servers::{Servers, Told},
+    cluster::{Cluster, Envelope, n},
+};
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Network {
+    /// A message takes a millisecond.
+    Reliable,
+    /// A tenth of all messages is lost, and a request takes up to 26 ms more.
+    Lossy,
+    /// As `Lossy`, and two replies in three take 200 to 2,200 ms.
+    Reordering,
+    /// As `Lossy`, but a fifth is lost.
+    VeryLossy,
+}
+
+pub(super) enum Due {
+    Message(Envelope),
+    Timer(u32, Timer),
+    Sync(u32),
+    Request(Caller, Command),
+    Answer(Caller, Told),
+    Client(usize),
+}
+
+/// When something is due, and its place among all that was planned.
+pub(super) type Ticket = (u64, u64);
+
+pub(super) struct Dice(pub(super) u64);
+
+impl Dice {
+    pub(super) fn below(&mut self, bound: u64) -> u64 {
+        self.0 = stir(self.0);
+        self.0 % bound.max(1)
+    }
+
+    pub(super) fn percent(&mut self, chance: u64) -> bool {
+        self.below(100) < chance
+    }
+
+    fn within(&mut self, range: Range<u64>) -> u64 {
+        range.start + self.below(range.end - range.start)
+    }
+}
+
+/// What servers have sent to each other.
+#[derive(Default)]
+pub(super) struct Traffic {
+    pub(super) messages: u64,
+    /// The messages that are no replies.
+    pub(super) requests: u64,
+    /// The length of the messages as JSON. It is counted only after a test has set it to `Some(0)`.
+    pub(super) bytes: Option<usize>,
+}
+
+pub(super) struct World {
+    pub(super) servers: Servers,
+    pub(super) clients: Vec<Client>,
+    pub(super) network: Network,
+    pub(super) sync_ms: Range<u64>,
+    /// By server. Servers hear each other if they are on the same side; all begin on side 0.
+    pub(super) sides: BTreeMap<u32, u32>,
+    pub(super) dice: Dice,
+    pub(super) now: u64,
+    pub(super) traffic: Traffic,
+    /// How often each event was noted, by name.
+    pub(super) noted: BTreeMap<&'static str, u64>,
+    pub(super) proposals: u64,
+    pub(super) agenda: BTreeMap<Ticket, Due>,
+    planned: u64,
+    timers: BTreeMap<(u32, Timer), Ticket>,
+    syncs: BTreeMap<u32, Ticket>,
+}
+
+/// Plays the script with so many servers, once for each seed. `RAFT_SEEDS` sets their number.
+pub(super) fn play(servers: u32, change: fn(&mut Settings), script: &dyn Fn(&mut World)) {
+    for seed in 1..=std::env::var("RAFT_SEEDS").map_or(2, |it| it.parse().expect("RAFT_SEEDS is a number")) {
+        println!("seed {seed}");
+        let mut settings = Settings::new((1..=servers).map(n));
+        change(&mut settings);
+        let mut world = World {
+            // The observer checks Figure 3 by what each step changed. Comparing whole logs as well would take too long.
+            servers: Cluster(by_hand::Cluster::with(settings, servers, |_| Ok(()))),
+            clients: Vec::new(),
+            network: Network::Reliable,
+            sync_ms: 1..3,
+            sides: (1..=servers).map(|id| (id, 0)).collect(),
+            dice: Dice(seed),
+            now: 0,
+            traffic: Traffic::default(),
+            noted: BTreeMap::new(),
+            proposals: 0,
+            agenda: BTreeMap::new(),
+            planned: 0,
+            timers: BTreeMap::new(),
+            syncs: BTreeMap::new(),
+        };
+        world.restart(&world.all());
+        script(&mut world);
+        world.check_history();
+    }
+}
+
+impl World {
+    pub(super) fn run(&mut self, ms: u64) {
+        self.run_until(ms, &|_| false);
+    }
+
+    /// Runs for at most so long, and says whether the condition came to hold.
+    pub(super) fn run_until(&mut self, ms: u64, holds: &dyn Fn(&World) -> bool) -> bool {
+        let end = self.now + ms;
+        while !holds(self) {
+            let Some(next) = self.agenda.first_entry().filter(|next| next.key().0 <= end) else {
+                self.now = end;
+                return false;
+            };
+            let ((now, _), due) = next.remove_entry();
+            (self.now, self.servers.now) = (now, Time(now * 1_000_000));
+            self.carry_out(due);
+            self.take_effects();
+        }
+        true
+    }
+
+    pub(super) fn crash(&mut self, ids: &[u32]) {
+        for &id in ids {
+            self.servers.crash(id);
+            self.syncs.remove(&id);
+            self.agenda.retain(|_, due| !matches!(due, Due::Timer(of, _) | Due::Sync(of) if *of == id));
+        }
+    }
+
+    /// A server that is up crashes first.
+    pub(super) fn restart(&mut self, ids: &[u32]) {
+        self.crash(ids);
+        for &id in ids {
+            self.servers.slow_disk(id);
+            self.servers.restart(id);
+        }
+        self.take_effects();
+    }
+
+    pub(super) fn plan(&mut self, after_ms: u64, due: Due) -> Ticket {
+        self.planned += 1;
+        let ticket = (self.now + after_ms, self.planned);
+        self.agenda.insert(ticket, due);
+        ticket
+    }
+
+    pub(super) fn transmit(&mut self, is_reply: bool, due: Due) {
+        let (loss, delay) = match self.network {
+            Network::Reliable => (0, 0..0),
+            Network::Reordering if is_reply && self.dice.below(3) > 0 => {
+                (10, 200..201 + self.dice.below(2000))
+            }
+            network => {
+                (if network == Network::VeryLossy { 20 } else { 10 }, 0..if is_reply { 0 } else { 27 })
+            }
+        };
+        if !self.dice.percent(loss) {
+            let delay = 1 + self.dice.within(delay);
+            self.plan(delay, due);
+        }
+    }
+
+    fn carry_out(&mut self, due: Due) {
+        match due {
+            Due::Message(Envelope { from, to, message }) => {
+                if self.servers.is_up(to.0) && self.sides[&from.0] == self.sides[&to.0] {
+                    self.servers.0.hand(from.0, to.0, message);
+                }
+            }
+            Due::Timer(id, timer) => self.servers.fire(id, timer),
+            Due::Sync(id) => {
+                self.syncs.remove(&id);
+                self.servers.sync(id);
+            }
+            Due::Request(caller, command) => self.on_request(caller, command),
+            Due::Answer(caller, told) => self.on_answer(caller, told),
+            Due::Client(client) => self.try_call(client),
+        }
+    }
+
+    /// Plans what the latest steps have asked for.
+    pub(super) fn take_effects(&mut self) {
+        for done in mem::take(&mut self.servers.told) {
+            let id = done.node.0;
+            for effect in done.effects {
+                if let Effect::SetTimer(timer, _) | Effect::CancelTimer(timer) = effect
+                    && let Some(ticket) = self.timers.remove(&(id, timer))
+                {
+                    self.agenda.remove(&ticket);
+                }
+                match effect {
+                    Effect::SetTimer(timer, after) => {
+                        let after =
+                            self.dice.within(after.start.as_millis() as u64..after.end.as_millis() as u64);
+                        let ticket = self.plan(after, Due::Timer(id, timer));
+                        self.timers.insert((id, timer), ticket);
+                    }
+                    Effect::Persist(_) if !self.syncs.contains_key(&id) => {
+                        let after = self.dice.within(self.sync_ms.clone());
+                        let ticket = self.plan(after, Due::Sync(id));
+                        self.syncs.insert(id, ticket);
+                    }
+                    Effect::Event(event) => *self.noted.entry(event.name()).or_default() += 1,
+                    _ => {}
+                }
+            }
+            if !self.syncs.contains_key(&id) {
+                self.servers.sync(id);
+            }
+        }
+        self.servers.steps.clear();
+        for envelope in mem::take(&mut self.servers.network) {
+            self.send(envelope);
+        }
+        for (caller, told) in mem::take(&mut self.servers.answers) {
+            self.transmit(true, Due::Answer(caller, told));
+        }
+    }
+
+    fn send(&mut self, envelope: Envelope) {
+        if envelope.from == envelope.to {
+            self.plan(0, Due::Message(envelope));
+            return;
+        }
+        let is_reply = envelope.message.kind().ends_with("Reply");
+        self.traffic.messages += 1;
+        self.traffic.requests += u64::from(!is_reply);
+        if let Some(bytes) = &mut self.traffic.bytes {
+            *bytes += serde_json::to_string(&envelope.message).expect("it is plain data").len();
+        }
+        self.transmit(is_reply, Due::Message(envelope));
+    }
+}
