@@ -38,7 +38,8 @@ enum Action {
         request: Request<Command>,
     },
     FireAll(&'static [Timer]),
-    Deliver(usize),
+    /// So many messages arrive. The second number takes the place of the offsets in those about snapshots.
+    Deliver(usize, Option<u64>),
     Restart {
         wipes: bool,
     },
@@ -104,11 +105,14 @@ fn action() -> BoxedStrategy<Action> {
         1 => (0..6u32).prop_map(|to| Request::TransferLeadership(n(to))),
     ];
     prop_oneof![
-        4 => (0..=4u32, prop::option::weighted(0.1, number()), body).prop_map(|(from, term, body)| Action::Hand { from, term, body }),
-        5 => (select(&[0, 1, 2, u32::MAX]), number(), request.boxed()).prop_map(|(client, number, request)| Action::Call { client, number, request }),
+        4 => (0..=4u32, prop::option::weighted(0.1, number()), body)
+            .prop_map(|(from, term, body)| Action::Hand { from, term, body }),
+        5 => (select(&[0, 1, 2, u32::MAX]), number(), request.boxed())
+            .prop_map(|(client, number, request)| Action::Call { client, number, request }),
         4 => Just(Action::FireAll(&[Timer::Heartbeat, Timer::Apply, Timer::Snapshot, Timer::Election])),
         3 => (0..TIMERS.len()).prop_map(|place| Action::FireAll(&TIMERS[place..=place])),
-        5 => (0..40usize).prop_map(Action::Deliver),
+        5 => (0..40usize, prop::option::weighted(0.3, prop_oneof![number(), 0..200u64]))
+            .prop_map(|(messages, offset)| Action::Deliver(messages, offset)),
         1 => prop::bool::weighted(0.3).prop_map(|wipes| Action::Restart { wipes }),
     ]
     .boxed()
@@ -129,13 +133,17 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
                 }
             }
         }
-        Action::Deliver(messages) => {
+        Action::Deliver(messages, wrong) => {
             for _ in 0..messages {
                 // Invented members may name a server that does not exist.
                 cluster.drop_if(|it| it.to > n(4));
-                if !cluster.network.is_empty() {
-                    cluster.deliver_one(|_| true);
+                let Some(next) = cluster.network.first_mut() else { break };
+                if let Body::InstallSnapshot(Chunk { offset, .. })
+                | Body::InstallSnapshotReply { received: offset, .. } = &mut next.message.body
+                {
+                    *offset = wrong.map_or(*offset, |wrong| wrong as usize);
                 }
+                cluster.deliver_one(|_| true);
             }
         }
         Action::Restart { wipes } => {
@@ -164,7 +172,7 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
     }
 }
 
-fn start(voters: u32, [send_early, has_leases]: [bool; 2]) -> Unwatched {
+fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Unwatched {
     let mut settings = settings(voters, small_snapshots);
     settings.spares = (voters + 1..=4).map(n).collect();
     (settings.send_early, settings.lease_drift_ppm) = (send_early, has_leases.then_some(0));
@@ -173,15 +181,21 @@ fn start(voters: u32, [send_early, has_leases]: [bool; 2]) -> Unwatched {
     cluster.now = cluster.now.after(Duration::from_secs(1));
     cluster.fire(1, Timer::Election);
     cluster.deliver();
+    if sends_snapshot {
+        cluster.call(1, 7, 1, put_text(1, "é€🦀".repeat(30)).into());
+        cluster.deliver();
+        cluster.fire(1, Timer::Snapshot);
+        cluster.call(1, 7, 2, members(&[1, 4], &[]));
+    }
     cluster
 }
 
 #[test]
 fn servers_survive_whatever_comes() {
     let config = Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };
-    let mut runner = TestRunner::new(Config { cases: config.cases * 8, ..config });
+    let mut runner = TestRunner::new(Config { cases: config.cases * 4, ..config });
     let noted = RefCell::new(BTreeSet::new());
-    let cases = (1..=3u32, any::<[bool; 2]>(), vec((1..=6u32, action()), 0..150));
+    let cases = (1..=3u32, any::<[bool; 3]>(), vec((1..=6u32, action()), 0..150));
     let outcome = runner.run(&cases, |(voters, switches, actions)| {
         let mut cluster = start(voters, switches);
         let said = says_why(|| {

@@ -79,3 +79,12 @@ fn the_index_for_an_earlier_read_answers_no_later_one() {
     cluster.deliver();
     cluster.check_told(read, &[value(2)]);
 }
+
+#[test]
+fn under_a_lease_a_read_takes_two_messages_and_waits_for_no_heartbeat() {
+    let mut cluster = led(3, |it| (it.follower_reads, it.lease_drift_ppm) = (true, Some(0)));
+    cluster.write(1, 1);
+    let read = cluster.read(2);
+    assert_eq!(cluster.deliver(), 2);
+    cluster.check_told(read, &[value(1)]);
+}
