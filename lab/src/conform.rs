@@ -16,6 +16,16 @@ pub trait Conforms: Simulated {
     /// Whether a crash is an action of its own, `Crash`, and not only what a `Restart` comes after.
     const TELLS_CRASHES: bool = false;
 
+    /// Whether the spec has a disk that lags, as it must if early sends tell of records. Then the action `Sync` says how many more
+    /// `records` are durable, and actions whose records a crash took back stay in the run.
+    const TELLS_SYNCS: bool = false;
+
+    /// The module that defines this action, for a spec that has several.
+    fn module_of(action: &str) -> &'static str {
+        let _ = action;
+        Self::SPEC.rsplit('/').next().unwrap_or(Self::SPEC)
+    }
+
     /// Why the trace spec cannot follow the runs of a cluster with this configuration; `None` if it can.
     ///
     /// By default, it can follow only clusters with the usual configuration.

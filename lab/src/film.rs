@@ -35,7 +35,7 @@ impl<N: Node, F: Fn(NodeId, &N::View) -> Role> Roles<N> for F {
 
 /// A spec, and what says which of its actions a step was.
 struct Spec<N: Node> {
-    module: &'static str,
+    module_of: fn(&str) -> &'static str,
     actions: fn(&Done<'_, N>) -> Vec<(usize, Json)>,
 }
 
@@ -64,8 +64,7 @@ pub(crate) fn interpreter<A: Simulated>(_: &Header) -> Option<Box<dyn Interprete
 
 /// For films of an algorithm whose runs are held to a spec.
 pub(crate) fn interpreter_with_spec<A: Conforms>(_: &Header) -> Option<Box<dyn Interpreter>> {
-    let module = A::SPEC.rsplit('/').next().unwrap_or(A::SPEC);
-    let spec = Some(Spec { module, actions: A::actions });
+    let spec = Some(Spec { module_of: A::module_of, actions: A::actions });
     let typed = Typed::<A> { roles: A::roles(), spec, views: Vec::new(), algorithm: PhantomData };
     Some(Box::new(typed))
 }
@@ -101,17 +100,17 @@ impl<A: Simulated> Typed<A> {
         };
         let before = self.views[place].as_ref().filter(|_| input.is_some());
         let told = (spec.actions)(&Done { node, input, effects, before });
-        let actions = named(spec.module, input.is_none(), &told);
+        let actions = named(spec.module_of, input.is_none(), &told);
         self.views[place] = Some(view.clone());
         actions
     }
 }
 
 /// The actions of a step by their names.
-fn named(module: &str, is_restart: bool, told: &[(usize, Json)]) -> Vec<String> {
+fn named(module_of: fn(&str) -> &'static str, is_restart: bool, told: &[(usize, Json)]) -> Vec<String> {
     let restart = is_restart.then_some("Restart");
     let names = restart.into_iter().chain(told.iter().filter_map(|(_, action)| action["action"].as_str()));
-    let mut actions: Vec<String> = names.map(|name| format!("{module}!{name}")).collect();
+    let mut actions: Vec<String> = names.map(|name| format!("{}!{name}", module_of(name))).collect();
     // Sending the same question to several nodes counts as one action.
     actions.dedup();
     actions

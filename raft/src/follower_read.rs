@@ -19,6 +19,8 @@ pub(crate) struct FollowerRead<C> {
 
 impl<S: StateMachine> Server<S> {
     /// Asks the leader for an index, or sends the client there.
+    ///
+    /// Spec: RaftFollowerReads!ForwardRead · dissertation §6.4
     pub(crate) fn forward_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
         match self.leader() {
             Some(leader) if self.settings.follower_reads && caller.via == self.id => {
@@ -28,6 +30,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// Spec: RaftFollowerReads!HandleReadIndex · dissertation §6.4
     pub(crate) fn on_read_index(
         &mut self,
         from: NodeId,
@@ -52,6 +55,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// Spec: RaftFollowerReads!HandleReadIndexReply · dissertation §6.4
     pub(crate) fn on_read_index_reply(
         &mut self,
         from: NodeId,
@@ -79,7 +83,7 @@ impl<S: StateMachine> Server<S> {
         self.answer_follower_reads(out);
     }
 
-    /// Spec: Raft!AnswerFollowerRead · dissertation §6.4
+    /// Spec: RaftFollowerReads!AnswerFollowerRead · dissertation §6.4
     pub(crate) fn answer_follower_reads(&mut self, out: &mut Effects<Self>) {
         for read in self.follower_reads.extract_if(.., |read| read.index <= self.last_applied) {
             let Caller { client, number, .. } = read.caller;

@@ -70,7 +70,7 @@ impl<S: StateMachine> Server<S> {
 
     /// The heartbeat follows `previous`, which the follower is believed to have.
     ///
-    /// Spec: Raft!SendBareHeartbeat · §5.2
+    /// Spec: RaftEarly!SendBareHeartbeat · §5.2
     fn send_heartbeat(&self, follower: NodeId, previous: Index, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         if self.settings.send_early || previous < self.log().base() {
@@ -87,7 +87,7 @@ impl<S: StateMachine> Server<S> {
 
     /// The reply says that this server has voted in no later term. That is true of its disk too, which is never ahead of its memory.
     ///
-    /// Spec: Raft!HandleHeartbeat · §5.2
+    /// Spec: RaftEarly!HandleHeartbeat · §5.2
     pub(crate) fn on_heartbeat(
         &mut self,
         from: NodeId,
@@ -105,7 +105,7 @@ impl<S: StateMachine> Server<S> {
         self.commit_if_present(committed, out);
     }
 
-    /// Spec: Raft!HandleHeartbeatReply · dissertation §6.2, §6.4
+    /// Spec: RaftEarly!HandleHeartbeatReply · dissertation §6.2, §6.4
     pub(crate) fn on_heartbeat_reply(
         &mut self,
         from: NodeId,

@@ -93,7 +93,7 @@ impl<S: StateMachine> Server<S> {
         self.send_chunk(from, chunk, out);
     }
 
-    /// Spec: Raft!SendSnapshot · §7
+    /// Spec: RaftSnapshots!SendSnapshot · §7
     fn send_chunk(&self, follower: NodeId, chunk: Chunk, out: &mut Effects<Self>) {
         self.send_as_leader(follower, Body::InstallSnapshot(chunk), out);
     }
@@ -110,7 +110,7 @@ impl Sending {
 
 /// The follower's side. Its last answer is that to an AppendEntries: its log now equals the leader's up to the snapshot.
 impl<S: StateMachine> Server<S> {
-    /// Spec: Raft!HandleChunk · §7
+    /// Spec: RaftSnapshots!HandleChunk · §7
     pub(crate) fn on_install_snapshot(
         &mut self,
         from: NodeId,
@@ -151,7 +151,7 @@ impl<S: StateMachine> Server<S> {
 
     /// Rules 7 and 8 of Figure 13: the snapshot replaces the whole log, the state machine and the members, in one record.
     ///
-    /// Spec: Raft!InstallSnapshot · §7
+    /// Spec: RaftSnapshots!InstallSnapshot · §7
     fn install(&mut self, leader: NodeId, last: &Chunk, out: &mut Effects<Self>) {
         let parts: Vec<&str> =
             self.log().chunks(&last.head).iter().chain([last]).map(|chunk| chunk.data.as_str()).collect();

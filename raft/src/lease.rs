@@ -34,6 +34,8 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// The promise outlasts a change of term: the leader may not have heard of that.
+    ///
+    /// Spec: RaftLeases!RefuseForLease · dissertation §6.4.1
     pub(crate) fn is_bound_by_lease(&self, out: &mut Effects<Self>) -> bool {
         self.lease_clock(out).is_some_and(|now| now < self.promised_until)
     }

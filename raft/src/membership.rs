@@ -135,7 +135,7 @@ impl<S: StateMachine> Server<S> {
         wanted.voters().iter().copied().find(lags)
     }
 
-    /// Spec: Raft!AppendMembers · §6
+    /// Spec: RaftMembers!AppendMembers · §6
     fn append_members(&mut self, members: Members, caller: Option<Caller>, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &mut self.role else { return };
         leadership.change = Some(Change::InLog { caller });

@@ -103,7 +103,7 @@ impl<S: StateMachine> Node for Server<S> {
 
     /// "When servers start up, they begin as followers" (§5.2).
     ///
-    /// Spec: Raft!Restart · §5.2
+    /// Spec: Raft!Restart, RaftRejoin!Wipe · §5.2
     fn boot(id: NodeId, settings: &Settings, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         settings
             .validate()

@@ -81,7 +81,7 @@ impl<C> Leadership<C> {
 }
 
 impl<S: StateMachine> Server<S> {
-    /// Spec: Raft!AskRead, Raft!ReadByLease · §8, dissertation §6.4.1
+    /// Spec: Raft!AskRead, RaftLeases!ReadByLease · §8, dissertation §6.4.1
     pub(crate) fn on_read(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
         if self.holds_lease(out) && self.last_applied == self.commit_index {
             out.note(RaftEvent::ReadByLease {

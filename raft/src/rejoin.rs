@@ -33,7 +33,7 @@ impl<S: StateMachine> Server<S> {
         !self.is_blank() && self.log().floor() <= Some(self.log().last())
     }
 
-    /// Spec: Raft!AskToJoin, Raft!HandleAdmit
+    /// Spec: RaftRejoin!AskToJoin, RaftRejoin!HandleAdmit
     pub(crate) fn on_message_while_blank(
         &mut self,
         from: NodeId,
@@ -63,7 +63,7 @@ impl<S: StateMachine> Server<S> {
 impl<S: StateMachine> Server<S> {
     /// The blank server answers each heartbeat with `Join`. The first one begins its admission, and a later one ends it.
     ///
-    /// Spec: Raft!HandleJoin, Raft!SendAdmit
+    /// Spec: RaftRejoin!HandleJoin, RaftRejoin!SendAdmit
     pub(crate) fn on_join(&mut self, from: NodeId, disk: u64, out: &mut Effects<Self>) {
         let (term, last_index) = (self.current_term(), self.log().last_index());
         let Role::Leader(leadership) = &mut self.role else { return };

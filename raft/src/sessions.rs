@@ -56,7 +56,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Spec: Raft!AppendExpiry · dissertation §6.3
+    /// Spec: RaftSessions!AppendExpiry · dissertation §6.3
     pub(crate) fn on_session_timeout(&mut self, out: &mut Effects<Self>) {
         if !self.is_leader() {
             return;

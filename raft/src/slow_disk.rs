@@ -65,7 +65,7 @@ impl<S: StateMachine> Server<S> {
 
     /// Sends `Stored` for the whole log. As for a follower, only so many messages are on their way at once.
     ///
-    /// Spec: Raft!SendStored · dissertation §10.2.1
+    /// Spec: RaftEarly!SendStored · dissertation §10.2.1
     pub(crate) fn ask_own_disk(&mut self, out: &mut Effects<Self>) {
         let (index, asks) = (self.log().last_index(), self.asks_own_disk());
         let Role::Leader(leadership) = &mut self.role else { return };
@@ -90,7 +90,7 @@ impl<S: StateMachine> Server<S> {
 
     /// The log of an earlier term may have been cut since, so only a message of this leadership counts.
     ///
-    /// Spec: Raft!HandleStored · dissertation §10.2.1
+    /// Spec: RaftEarly!HandleStored · dissertation §10.2.1
     pub(crate) fn on_stored(&mut self, term: Term, index: Index, out: &mut Effects<Self>) {
         let is_of_this_log = term == self.current_term() && index <= self.log().last_index();
         let Role::Leader(leadership) = &mut self.role else { return };

@@ -77,7 +77,7 @@ impl<S: StateMachine> Server<S> {
         self.applied_bytes >= least && self.applied_bytes > last && dropped >= staying
     }
 
-    /// Spec: Raft!TakeSnapshot · §7
+    /// Spec: RaftSnapshots!TakeSnapshot · §7
     pub(crate) fn take_snapshot(&mut self, out: &mut Effects<Self>) {
         if !self.is_snapshot_due() {
             return;

@@ -50,7 +50,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Spec: Raft!SendTimeoutNow · dissertation §3.10
+    /// Spec: RaftTransfer!SendTimeoutNow · dissertation §3.10
     fn send_timeout_now(&mut self, to: NodeId, out: &mut Effects<Self>) {
         out.note(RaftEvent::SentTimeoutNow { term: self.current_term(), to });
         self.renounce_lease();
@@ -58,6 +58,8 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// The successor asks for no pre-votes: the others hear their leader, and would refuse.
+    ///
+    /// Spec: RaftTransfer!HandleTimeoutNow · dissertation §3.10
     pub(crate) fn on_timeout_now(&mut self, term: Term, out: &mut Effects<Self>) {
         if term == self.current_term() && !self.is_leader() && self.may_campaign() {
             self.become_follower(None, out);

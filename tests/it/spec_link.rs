@@ -16,6 +16,16 @@ const WITHOUT_EVENT: &[(&str, &str, &str)] = &[
     ("Raft", "Restart", "a boot is a step of the harness, which every trace has"),
     ("Raft", "SendAppendEntries", "each message is in the effects of its step"),
     ("Raft", "AskRead", "each read is the input of its step"),
+    ("RaftDisk", "Sync", "a sync is a step of the harness"),
+    ("RaftRejoin", "Wipe", "the loss of a disk is a step of the harness"),
+    ("RaftEarly", "SendStored", "each message is in the effects of its step"),
+    ("RaftEarly", "SendBareHeartbeat", "each message is in the effects of its step"),
+    ("RaftSnapshots", "SendSnapshot", "each message is in the effects of its step"),
+    ("RaftFollowerReads", "ForwardRead", "each message is in the effects of its step"),
+    ("RaftFollowerReads", "HandleReadIndex", "each message is the input of its step"),
+    ("RaftFollowerReads", "HandleReadIndexReply", "each message is the input of its step"),
+    ("RaftTransfer", "HandleTimeoutNow", "a StartElection whose input is TimeoutNow"),
+    ("RaftLeases", "RefuseForLease", "a vote or pre-vote whose event names the lease"),
     ("MultiPaxos", "Restart", "a boot is a step of the harness, which every trace has"),
     ("MultiPaxos", "SendAccept", "each message is in the effects of its step"),
     ("MultiPaxos", "SendInstall", "each message is in the effects of its step"),
@@ -36,6 +46,10 @@ const WITHOUT_EVENT: &[(&str, &str, &str)] = &[
     ("DeltaSet", "SendInterval", "each message is in the effects of its step"),
     ("DeltaSet", "HandleJoined", "each message is the input of its step"),
 ];
+
+/// Specs that are put together from modules, which count as one spec. Their action `FullX` is the `X` of the first module, with what
+/// the others add.
+const COMPOSED: &[&str] = &["FullRaft"];
 
 #[test]
 fn code_and_specs_name_each_other() {
@@ -116,16 +130,22 @@ impl Code {
     }
 
     fn links(&self) -> Vec<Link> {
-        let mut folders = BTreeMap::<String, String>::new();
+        let composed: Vec<_> = COMPOSED.iter().map(|spec| with_extended(spec)).collect();
+        let mut folders = BTreeMap::<BTreeSet<String>, String>::new();
         for (path, text) in &self.0 {
-            for (module, _) in text.lines().flat_map(named) {
-                let folder = folders.entry(module).or_insert_with(|| path.clone());
+            for (module, action) in text.lines().flat_map(named) {
+                let whole = composed.iter().find(|modules| modules.contains(&module));
+                let defines =
+                    || definitions(&read(&file_of(&module))).iter().any(|(name, _)| *name == action);
+                assert!(whole.is_none() || defines(), "{path}: {module} does not define {action}");
+                let modules = whole.cloned().unwrap_or_else(|| BTreeSet::from([module]));
+                let folder = folders.entry(modules).or_insert_with(|| path.clone());
                 *folder = common(folder, path);
             }
         }
         let mut links = BTreeMap::<String, BTreeSet<String>>::new();
-        for (module, folder) in folders {
-            links.entry(folder).or_default().insert(module);
+        for (modules, folder) in folders {
+            links.entry(folder).or_default().extend(modules);
         }
         links.into_iter().map(|(folder, modules)| Link { folder, modules }).collect()
     }
@@ -189,6 +209,15 @@ fn common(one: &str, other: &str) -> String {
     parts.map(|(part, _)| part).collect::<Vec<_>>().join("/")
 }
 
+/// The module, and all of this repository that it extends.
+fn with_extended(module: &str) -> BTreeSet<String> {
+    let file = file_of(module);
+    let text = read(&file);
+    let extended = text.lines().filter_map(|line| line.strip_prefix("EXTENDS ")).flat_map(words);
+    let ours = extended.filter(|other| file.with_file_name(format!("{other}.tla")).is_file());
+    ours.flat_map(with_extended).chain([module.to_owned()]).collect()
+}
+
 /// `tla/raft/Raft.tla`, of `Raft`.
 fn file_of(module: &str) -> PathBuf {
     let folders = fs::read_dir(root().join("tla")).expect("the specs are there");
@@ -218,7 +247,7 @@ fn actions(spec: &str) -> BTreeSet<String> {
     let named = definitions.iter().filter(|(name, _)| is_next(name)).flat_map(|(_, body)| words(body));
     let actions: BTreeSet<_> = named.filter(|word| changing.contains(word) && !is_next(word)).collect();
     assert!(!actions.is_empty(), "the spec has its actions in Next, or in ElectionNext and so on");
-    actions.into_iter().map(str::to_owned).collect()
+    actions.into_iter().map(|action| action.trim_start_matches("Full").to_owned()).collect()
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {

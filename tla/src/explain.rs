@@ -141,9 +141,13 @@ impl Walk<'_> {
     }
 
     fn failure(&self, text: String) -> Failure {
-        // `Act` belongs to our trace specs, and says nothing about the algorithm.
-        let within: Vec<&str> =
-            self.within.iter().map(|name| &**name).filter(|name| *name != "Act").collect();
+        // `Act` and `FullAct` belong to our trace specs, and say nothing about the algorithm.
+        let within: Vec<&str> = self
+            .within
+            .iter()
+            .map(|name| &**name)
+            .filter(|name| !["Act", "FullAct"].contains(name))
+            .collect();
         let text = if within.is_empty() { text } else { format!("in {}: {text}", within.join(", ")) };
         Failure { text, passed: self.passed }
     }

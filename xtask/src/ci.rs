@@ -111,7 +111,7 @@ fn conform() -> Result<()> {
         command
     };
     must_hold(&mut synod("spec raft --cfg small_elections"))?;
-    must_hold(synod("run raft --seed 7 --ops 100 --out").arg(&out))?;
+    must_hold(synod("run raft --seed 7 --ops 100 --whole --files trace --out").arg(&out))?;
     must_hold(synod("conform raft").arg(out.join("trace.jsonl")))
 }
 

@@ -9,7 +9,7 @@ use super::{Conforms, Done};
 /// The actions of a run, each with the number of the step that it is of.
 ///
 /// Actions that a crash undid are removed. A node acts in memory before its disk has written the record, and no other node
-/// has seen what it did after the last record that survived.
+/// has seen what it did after the last record that survived. Early sends show more: then the spec undoes them ([`Conforms::TELLS_SYNCS`]).
 #[derive(Debug)]
 pub struct Actions<A: Conforms> {
     list: Vec<Option<(u64, Json)>>,
@@ -24,11 +24,13 @@ struct Life<V> {
     actions: Vec<(usize, u64)>,
     /// How many records the node has, including those from before it came up.
     records: u64,
+    /// How many of them the spec knows to be durable.
+    synced: u64,
 }
 
 impl<V> Default for Life<V> {
     fn default() -> Self {
-        Life { view: None, actions: Vec::new(), records: 0 }
+        Life { view: None, actions: Vec::new(), records: 0, synced: 0 }
     }
 }
 
@@ -52,7 +54,7 @@ impl<A: Conforms> Actions<A> {
         match &step.what {
             What::Booted { records, view, effects, .. } => {
                 let life = self.nodes.entry(id).or_default();
-                *life = Life { records: *records, ..Life::default() };
+                *life = Life { records: *records, synced: *records, ..Life::default() };
                 self.push(step.number, id, json!({ "action": "Restart" }));
                 self.did(step.number, id, None, effects);
                 self.looked(step.number, id, view);
@@ -61,8 +63,13 @@ impl<A: Conforms> Actions<A> {
                 self.did(step.number, id, Some(input), effects);
                 self.looked(step.number, id, view);
             }
+            What::Synced { records } if A::TELLS_SYNCS => self.synced(step.number, id, *records),
             What::Crashed { records } => {
-                self.crashed(id, *records);
+                if A::TELLS_SYNCS {
+                    self.synced(step.number, id, *records);
+                } else {
+                    self.crashed(id, *records);
+                }
                 if A::TELLS_CRASHES {
                     self.list.push(Some((step.number, json!({ "action": "Crash", "node": id.to_string() }))));
                 }
@@ -125,6 +132,16 @@ impl<A: Conforms> Actions<A> {
             Some((of, action)) if *of == number => action["post"] = post,
             _ if before.as_ref() == Some(view) => {}
             _ => self.push(number, id, json!({ "action": "Look", "post": post })),
+        }
+    }
+
+    /// Tells the spec that the node's first records are durable. A record that survives a crash without a sync is durable too.
+    fn synced(&mut self, number: u64, id: NodeId, durable: u64) {
+        let life = self.nodes.entry(id).or_default();
+        if durable > life.synced {
+            let action = json!({ "action": "Sync", "records": durable - life.synced });
+            life.synced = durable;
+            self.push(number, id, action);
         }
     }
 

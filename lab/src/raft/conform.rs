@@ -1,13 +1,15 @@
-//! Turns the steps of Raft into actions of its spec, as `tla/raft/RaftTrace.tla` reads them.
+//! Turns the steps of Figure 2's Raft into actions of its spec, as `tla/raft/RaftTrace.tla` reads them.
 use serde_json::{Value as Json, json};
 use synod_kv::Store;
 use synod_protocol::{Effect, Event, Input, NodeId, StateMachine};
-use synod_raft::{
-    AppendEntries, AsServer, Body, Config, Entry, Outcome, Payload, RaftEvent, RaftMessage, RoleName, View,
-};
+use synod_raft::{AppendEntries, Body, Config, Entry, Payload, RaftEvent, RaftMessage, RoleName, View};
 
 use crate::conform::{Conforms, Done, are_all};
-use crate::raft::{EitherNode, FullNode, FullRaft, Raft, RaftNode};
+use crate::raft::{Raft, RaftNode};
+use messages::message_of;
+
+mod messages;
+mod full;
 
 type Command = <Store as StateMachine>::Command;
 
@@ -28,26 +30,9 @@ impl Conforms for Raft {
     }
 }
 
-impl Conforms for FullRaft {
-    const SPEC: &'static str = Raft::SPEC;
-
-    fn unknown(settings: &synod_raft::Settings, nodes: u32) -> Option<&'static str> {
-        let goes_beyond = *settings != settings.config().into();
-        goes_beyond.then_some("its nodes go beyond Figure 2").or(Raft::unknown(&settings.config(), nodes))
-    }
-
-    fn actions(done: &Done<'_, FullNode>) -> Vec<(usize, Json)> {
-        actions(done)
-    }
-
-    fn post(view: &synod_raft::Status) -> Json {
-        post(&FullNode::basic_view(view))
-    }
-}
-
-fn actions<N: EitherNode>(done: &Done<'_, N>) -> Vec<(usize, Json)> {
+fn actions(done: &Done<'_, RaftNode>) -> Vec<(usize, Json)> {
     let message = match done.input {
-        Some(Input::Message(from, message)) => Some(message_of(*from, done.node, message)),
+        Some(Input::Message(from, message)) => Some(message_of(*from, done.node, message, entry_of)),
         _ => None,
     };
     let mut actions: Vec<_> = read_of(done).map(|action| (0, action)).into_iter().collect();
@@ -95,13 +80,13 @@ fn post(view: &View) -> Json {
 }
 
 /// A leader that takes a read notes no event, so the action is recognised by the request.
-fn read_of<N: EitherNode>(done: &Done<'_, N>) -> Option<Json> {
+fn read_of(done: &Done<'_, RaftNode>) -> Option<Json> {
     let Some(Input::Request(caller, command)) = done.input else { return None };
-    let was_leader = done.before.is_some_and(|view| N::basic_view(view).role == RoleName::Leader);
+    let was_leader = done.before.is_some_and(|view| view.role == RoleName::Leader);
     let was_seen =
         done.effects.iter().any(|effect| matches!(effect, Effect::Event(RaftEvent::SawCallAgain { .. })));
     let id = format!("{}#{}@{}", caller.client, caller.number, caller.via);
-    (was_leader && !was_seen && Store::is_read_only(N::command(command)?))
+    (was_leader && !was_seen && Store::is_read_only(command))
         .then(|| json!({ "action": "AskRead", "id": id }))
 }
 
@@ -129,44 +114,11 @@ fn action_of(name: &str, event: &RaftEvent, message: Option<&Json>) -> Json {
     action
 }
 
-/// The message that was handled, as the spec has it in `msgs`.
-fn message_of(from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Json {
-    let mut json = match &message.body {
-        Body::PreVote(last) | Body::PreVoteAgain { last_log: last, .. } | Body::RequestVote(last) => {
-            json!({ "lastTerm": last.last_log_term.0, "lastIndex": last.last_log_index.0 })
-        }
-        Body::PreVoteReply { granted }
-        | Body::PreVoteAgainReply { granted, .. }
-        | Body::RequestVoteReply { granted } => {
-            json!({ "granted": granted, "to": to.to_string() })
-        }
-        Body::AppendEntries(append) => json!({
-            "prev": append.prev_log_index.0,
-            "prevTerm": append.prev_log_term.0,
-            "entries": append.entries.iter().map(entry_of).collect::<Vec<_>>(),
-            "commit": append.leader_commit.0,
-            "round": append.round,
-        }),
-        Body::AppendEntriesReply { round, outcome } => {
-            let (outcome, index) = match outcome {
-                Outcome::Matched { index } => ("matched", index.0),
-                Outcome::Conflict { prev_log_index, .. } => ("conflict", prev_log_index.0),
-                Outcome::StaleTerm => ("stale", 0),
-            };
-            json!({ "outcome": outcome, "index": index, "round": round })
-        }
-        _ => json!({}),
-    };
-    json["type"] = json!(synod_protocol::Message::kind(message));
-    json["term"] = json!(message.term.0);
-    json["from"] = json!(from.to_string());
-    json
-}
-
+/// `Raft.tla` knows calls, and entries that do nothing.
 fn entry_of(entry: &Entry<Command>) -> Json {
     let call = match &entry.payload {
-        Payload::NoOp | Payload::Members(_) | Payload::ExpireSessions => "no-op".to_owned(),
         Payload::Command { client, number, .. } => format!("{client}#{number}"),
+        _ => "no-op".to_owned(),
     };
     json!({ "term": entry.term.0, "call": call })
 }

@@ -9,7 +9,7 @@
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores |
 //! | `memory.rs` | the invariants that it checks |
-//! | `conform.rs` | steps as actions of the spec `tla/raft/Raft.tla` |
+//! | `conform.rs` | steps as actions of the specs `tla/raft/Raft.tla` and `FullRaft.tla` |
 use std::{fmt::Display, time::Duration};
 
 use synod_kv::{Command, Store};

@@ -177,10 +177,10 @@ pub(crate) fn copies_are_rejected_under<A: Conforms>(
     assert!(100 * killed >= 95 * all, "{text}");
 }
 
-type Constants = Vec<(&'static str, Json)>;
+pub(crate) type Constants = Vec<(&'static str, Json)>;
 
 /// What is recorded of a run, as far as it is followed.
-fn run_with<A: Conforms>(
+pub(crate) fn run_with<A: Conforms>(
     runs: &Runs,
     setting: &Setting<impl Fn(u32) -> <A::Node as Node>::Config>,
     seed: u64,

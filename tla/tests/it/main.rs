@@ -11,6 +11,7 @@ mod support;
 // Runs of the real code are behaviours of their specs, and corrupted copies of them are not.
 mod conform;
 mod raft_conform;
+mod raft_full_conform;
 mod paxos_conform;
 mod commit_conform;
 mod chain_conform;

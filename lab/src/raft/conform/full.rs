@@ -1,0 +1,186 @@
+//! Turns the steps of the whole Raft into actions of its spec, as `tla/raft/FullRaftTrace.tla` reads them.
+use serde_json::{Value as Json, json};
+use synod_kv::Store;
+use synod_protocol::{Caller, Effect, Event, Input, NodeId, StateMachine};
+use synod_raft::{AsServer, Body, Entry, Payload, RaftEvent, Refusal, Request, RoleName, Settings, Status};
+
+use super::{
+    Command,
+    messages::{id_of, members_of, message_of, part_of},
+};
+use crate::{
+    conform::{Conforms, Done, names},
+    raft::{FullNode, FullRaft},
+};
+
+/// The modules beside `Raft.tla`, and their actions.
+const MODULES: &[(&str, &[&str])] = &[
+    ("RaftDisk", &["Sync"]),
+    ("RaftMembers", &["AppendMembers"]),
+    (
+        "RaftEarly",
+        &["SendStored", "HandleStored", "SendBareHeartbeat", "HandleHeartbeat", "HandleHeartbeatReply"],
+    ),
+    ("RaftSnapshots", &["TakeSnapshot", "SendSnapshot", "HandleChunk", "InstallSnapshot"]),
+    ("RaftRejoin", &["Wipe", "AskToJoin", "HandleJoin", "SendAdmit", "HandleAdmit"]),
+    ("RaftFollowerReads", &["ForwardRead", "HandleReadIndex", "HandleReadIndexReply", "AnswerFollowerRead"]),
+    ("RaftLeases", &["ReadByLease", "RefuseForLease"]),
+    ("RaftTransfer", &["SendTimeoutNow", "HandleTimeoutNow"]),
+    ("RaftSessions", &["AppendExpiry"]),
+];
+
+impl Conforms for FullRaft {
+    const SPEC: &'static str = "raft/FullRaft";
+    const TELLS_SYNCS: bool = true;
+
+    fn module_of(action: &str) -> &'static str {
+        MODULES.iter().find(|(_, actions)| actions.contains(&action)).map_or("Raft", |(module, _)| module)
+    }
+
+    fn unknown(settings: &Settings, nodes: u32) -> Option<&'static str> {
+        let lacks_one =
+            settings.members.iter().chain(&settings.spares).any(|id| !(1..=nodes).contains(&id.0));
+        lacks_one.then_some("its settings name a server that is not among its nodes")
+    }
+
+    fn constants(settings: &Settings, nodes: u32) -> Vec<(&'static str, Json)> {
+        let features = [
+            settings.send_early.then_some("early"),
+            settings.lease_drift_ppm.map(|_| "leases"),
+            settings.follower_reads.then_some("follower-reads"),
+        ];
+        vec![
+            ("Server", json!(names(nodes))),
+            ("SlowDisks", json!(names(nodes))),
+            ("FirstVoters", settings.members.iter().map(NodeId::to_string).collect()),
+            ("Features", features.into_iter().flatten().collect()),
+        ]
+    }
+
+    fn actions(done: &Done<'_, FullNode>) -> Vec<(usize, Json)> {
+        let with_message = |mut action: Json| {
+            if let Some(Input::Message(from, message)) = done.input {
+                action["m"] = message_of(*from, done.node, message, entry_of);
+            }
+            action
+        };
+        let mut actions: Vec<_> =
+            of_input(done).map(|action| (0, with_message(action))).into_iter().collect();
+        for (at, effect) in done.effects.iter().enumerate() {
+            let action = match effect {
+                Effect::Event(event) => of_event(event, done).map(with_message),
+                // In the spec a request names no addressee, so the same request to several followers is one message.
+                Effect::Send(_, message) => {
+                    of_send(&message.body).filter(|send| actions.last().is_none_or(|(_, last)| last != send))
+                }
+                _ => None,
+            };
+            actions.extend(action.map(|action| (at, action)));
+        }
+        actions
+    }
+
+    fn post(status: &Status) -> Json {
+        let mut post = super::post(&FullNode::basic_view(status));
+        post["snapshotIndex"] = json!(status.snapshot_index.unwrap_or_default().0);
+        if let Some(members) = &status.members {
+            post["members"] = members_of(members);
+        }
+        post
+    }
+}
+
+/// A server notes no event when it takes a read or its index, so these actions are recognised by the input.
+fn of_input(done: &Done<'_, FullNode>) -> Option<Json> {
+    use RaftEvent::{IgnoredNonsense, ReadByLease, SawCallAgain, TermAdvanced};
+    let does_otherwise = |effect: &Effect<FullNode>| {
+        matches!(
+            effect,
+            Effect::Event(
+                SawCallAgain { .. } | ReadByLease { .. } | TermAdvanced { .. } | IgnoredNonsense { .. }
+            )
+        )
+    };
+    let before = done.before.filter(|_| !done.effects.iter().any(does_otherwise))?;
+    let leads = before.role == RoleName::Leader;
+    match done.input? {
+        Input::Request(caller, Request::Command(command)) if leads && Store::is_read_only(command) => {
+            Some(json!({ "action": "AskRead", "id": id_of(*caller) }))
+        }
+        Input::Message(from, message) => match message.body {
+            Body::ReadIndex { .. } if leads => Some(json!({ "action": "HandleReadIndex" })),
+            Body::ReadIndexReply { .. }
+                if (before.leader, before.current_term) == (Some(*from), message.term) =>
+            {
+                Some(json!({ "action": "HandleReadIndexReply" }))
+            }
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+fn of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
+    let action = event.action()?;
+    let (sender, body) = match done.input {
+        Some(Input::Message(from, message)) => (*from, Some(&message.body)),
+        _ => (done.node, None),
+    };
+    Some(match *event {
+        // The messages that follow say what was sent.
+        RaftEvent::SentHeartbeat { .. } => return None,
+        RaftEvent::BecameCandidate { .. } if matches!(body, Some(Body::TimeoutNow)) => {
+            json!({ "action": "HandleTimeoutNow" })
+        }
+        RaftEvent::PreVoted { why, .. } | RaftEvent::Voted { why, .. } if why.0 == Some(Refusal::Lease) => {
+            json!({ "action": "RefuseForLease" })
+        }
+        RaftEvent::Appended { client, number, .. } => {
+            json!({ "action": action, "call": { "client": client.0, "number": number } })
+        }
+        RaftEvent::CommitAdvanced { index, .. } => json!({ "action": action, "index": index.0 }),
+        RaftEvent::TookSnapshot { index, base, .. } => {
+            json!({ "action": action, "index": index.0, "base": base.0 })
+        }
+        RaftEvent::AppendedMembers { ref members, .. } => {
+            json!({ "action": action, "members": members_of(members) })
+        }
+        RaftEvent::SentTimeoutNow { to, .. } => json!({ "action": action, "to": to.to_string() }),
+        RaftEvent::ReadByLease { client, number, .. } => {
+            json!({ "action": action, "id": id_of(Caller { client, number, via: sender }) })
+        }
+        RaftEvent::AnsweredFollowerRead { index, client, number } => {
+            json!({ "action": action, "id": id_of(Caller { client, number, via: done.node }), "index": index.0 })
+        }
+        _ => json!({ "action": action }),
+    })
+}
+
+/// The action that does nothing but send this. Other messages are sent by the action of an event.
+fn of_send(body: &Body<Command>) -> Option<Json> {
+    Some(match body {
+        Body::AppendEntries(append) => super::sends(append),
+        Body::Heartbeat { committed, .. } => {
+            json!({ "action": "SendBareHeartbeat", "index": committed.last_log_index.0 })
+        }
+        Body::Stored { .. } => json!({ "action": "SendStored" }),
+        Body::InstallSnapshot(chunk) => {
+            json!({ "action": "SendSnapshot", "index": chunk.head.last.last_log_index.0, "part": part_of(chunk) })
+        }
+        Body::ReadIndex { caller, .. } => json!({ "action": "ForwardRead", "id": id_of(*caller) }),
+        _ => return None,
+    })
+}
+
+fn entry_of(entry: &Entry<Command>) -> Json {
+    let mut json = match &entry.payload {
+        Payload::NoOp => json!({ "call": "no-op" }),
+        Payload::Command { client, number, .. } => {
+            json!({ "call": "command", "client": client.0, "number": number })
+        }
+        Payload::Members(members) => json!({ "call": "members", "members": members_of(members) }),
+        Payload::ExpireSessions => json!({ "call": "expiry" }),
+    };
+    json["term"] = json!(entry.term.0);
+    json
+}

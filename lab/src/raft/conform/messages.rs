@@ -1,0 +1,91 @@
+//! Raft's messages and their parts, as the specs have them in `msgs`.
+use serde_json::{Value as Json, json};
+use synod_protocol::{Caller, Message, NodeId};
+use synod_raft::{Body, Chunk, Entry, Members, Outcome, RaftMessage};
+
+use super::Command;
+
+/// The two specs have the same messages, but for their entries, which `entry_of` translates.
+pub(super) fn message_of(
+    from: NodeId,
+    to: NodeId,
+    message: &RaftMessage<Command>,
+    entry_of: fn(&Entry<Command>) -> Json,
+) -> Json {
+    let to = to.to_string();
+    let mut json = match &message.body {
+        Body::PreVote(last) | Body::PreVoteAgain { last_log: last, .. } | Body::RequestVote(last) => {
+            json!({ "lastTerm": last.last_log_term.0, "lastIndex": last.last_log_index.0 })
+        }
+        Body::RequestVoteAsSuccessor(last) => {
+            json!({ "lastTerm": last.last_log_term.0, "lastIndex": last.last_log_index.0, "successor": true })
+        }
+        Body::PreVoteReply { granted }
+        | Body::PreVoteAgainReply { granted, .. }
+        | Body::RequestVoteReply { granted } => json!({ "granted": granted, "to": to }),
+        Body::AppendEntries(append) => json!({
+            "prev": append.prev_log_index.0,
+            "prevTerm": append.prev_log_term.0,
+            "entries": append.entries.iter().map(entry_of).collect::<Vec<_>>(),
+            "commit": append.leader_commit.0,
+            "round": append.round,
+        }),
+        Body::AppendEntriesReply { round, outcome } => {
+            let (outcome, index) = match outcome {
+                Outcome::Matched { index } => ("matched", index.0),
+                Outcome::Conflict { prev_log_index, .. } => ("conflict", prev_log_index.0),
+                Outcome::StaleTerm => ("stale", 0),
+            };
+            json!({ "outcome": outcome, "index": index, "round": round })
+        }
+        Body::Heartbeat { committed, round } => json!({
+            "commit": committed.last_log_index.0,
+            "commitTerm": committed.last_log_term.0,
+            "round": round,
+        }),
+        Body::HeartbeatReply { round } => json!({ "round": round }),
+        Body::Stored { index } => json!({ "index": index.0 }),
+        Body::InstallSnapshot(chunk) => json!({
+            "lastIndex": chunk.head.last.last_log_index.0,
+            "lastTerm": chunk.head.last.last_log_term.0,
+            "members": members_of(&chunk.head.members),
+            "part": part_of(chunk),
+            "round": 0,
+        }),
+        Body::InstallSnapshotReply { index, end, received } => {
+            json!({ "index": index.0, "end": end, "received": received })
+        }
+        Body::TimeoutNow => json!({ "to": to }),
+        Body::ReadIndex { caller, .. } => json!({ "id": id_of(*caller) }),
+        Body::ReadIndexReply { caller, committed, .. } => json!({
+            "id": id_of(*caller),
+            "commit": committed.last_log_index.0,
+            "commitTerm": committed.last_log_term.0,
+        }),
+        Body::Join { disk } => json!({ "disk": disk }),
+        Body::Admit { disk, floor } => json!({ "disk": disk, "floor": floor.0, "to": to }),
+    };
+    json["type"] = json!(message.kind());
+    json["term"] = json!(message.term.0);
+    json["from"] = json!(from.to_string());
+    json
+}
+
+pub(super) fn members_of(members: &Members) -> Json {
+    let set = |nodes: &[NodeId]| json!({ "$set": nodes.iter().map(NodeId::to_string).collect::<Vec<_>>() });
+    json!({
+        "voters": set(members.voters()),
+        "outgoing": set(members.outgoing()),
+        "learners": set(members.learners()),
+    })
+}
+
+/// Which bytes of its snapshot a chunk has.
+pub(super) fn part_of(chunk: &Chunk) -> Json {
+    json!({ "offset": chunk.offset, "end": chunk.end(), "size": chunk.head.bytes })
+}
+
+/// A read is known by its call, and by the server that the client asked.
+pub(super) fn id_of(caller: Caller) -> Json {
+    json!({ "call": format!("{}#{}", caller.client, caller.number), "via": caller.via.to_string() })
+}

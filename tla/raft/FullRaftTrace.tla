@@ -1,0 +1,77 @@
+---------------------------- MODULE FullRaftTrace ----------------------------
+(***************************************************************************)
+(* Is a recorded run of the code a behaviour of FullRaft?                  *)
+(*                                                                         *)
+(* The method, the records and the verdict are those of RaftTrace.tla.     *)
+(* Here a run also has its syncs, and keeps the actions that a crash took  *)
+(* back, because early messages may have told of them.                     *)
+(***************************************************************************)
+EXTENDS FullRaft, RaftTrace
+
+\* A message that waits for its sender's disk cannot be received.
+Arrived  == Received /\ HasLeft(Ev.m)
+Takes(s) == Arrived /\ ~IsBlank(s)
+
+FullPost(s) ==
+    /\ Post(s)
+    /\ ("post" \in DOMAIN Ev) =>
+           /\ snapshot'[s].index = Ev.post.snapshotIndex
+           /\ ("members" \in DOMAIN Ev.post) => MembersIn(log'[s]) = Ev.post.members
+
+FullAct(s) ==
+    \/ Is("Restart") /\ FullRestart(s)
+    \/ Is("ForgetLeader") /\ FullForgetLeader(s)
+    \/ Is("StartPreVote") /\ FullStartPreVote(s)
+    \/ Is("StartElection") /\ FullStartElection(s)
+    \/ Is("BecomeLeader") /\ FullBecomeLeader(s)
+    \/ Is("StepDown") /\ FullStepDown(s)
+    \/ Is("StartRound") /\ FullStartRound(s)
+    \/ Is("AnswerReads") /\ FullAnswerReads(s)
+    \/ Is("ClientRequest") /\ FullClientRequest(s, Ev.call)
+    \/ Is("SendAppendEntries") /\ FullSendAppendEntries(s, Ev.prev, Ev.upTo)
+    \/ Is("SendHeartbeat") /\ FullSendHeartbeat(s, Ev.prev)
+    \/ Is("AskRead") /\ FullAskRead(s, Ev.id)
+    \/ Is("UpdateTerm") /\ Arrived /\ MayLearnTerm(s, Ev.m) /\ FullUpdateTerm(s, Ev.m.term)
+    \/ Is("HandlePreVoteRequest") /\ Takes(s) /\ FullHandlePreVoteRequest(s, Ev.m)
+    \/ Is("HandleRequestVoteRequest") /\ Takes(s) /\ FullHandleRequestVoteRequest(s, Ev.m)
+    \/ Is("HandleVoteReply") /\ Takes(s) /\ FullHandleVoteReply(s, Ev.m)
+    \/ Is("HandleAppendEntriesRequest") /\ Takes(s) /\ FullHandleAppendEntriesRequest(s, Ev.m)
+    \/ Is("HandleAppendEntriesReply") /\ Takes(s) /\ FullHandleAppendEntriesReply(s, Ev.m)
+    \/ /\ Is("AdvanceCommitIndex")
+       /\ IF "m" \in DOMAIN Ev THEN Takes(s) /\ FullAdvanceCommitIndex(s, Ev.index, {Ev.m})
+                               ELSE FullAdvanceCommitIndex(s, Ev.index, {})
+    \* The actions that Raft.tla lacks.
+    \/ Is("Sync") /\ Sync(s, Ev.records)
+    \/ Is("AppendMembers") /\ AppendMembers(s, Ev.members)
+    \/ Is("Wipe") /\ Wipe(s)
+    \/ Is("AskToJoin") /\ Arrived /\ AskToJoin(s)
+    \/ Is("HandleJoin") /\ Takes(s) /\ HandleJoin(s, Ev.m)
+    \/ Is("SendAdmit") /\ Takes(s) /\ SendAdmit(s, Ev.m.from)
+    \/ Is("HandleAdmit") /\ Arrived /\ HandleAdmit(s, Ev.m)
+    \/ Is("SendTimeoutNow") /\ SendTimeoutNow(s, Ev.to)
+    \/ Is("HandleTimeoutNow") /\ Takes(s) /\ HandleTimeoutNow(s, Ev.m)
+    \/ Is("ForwardRead") /\ ForwardRead(s, Ev.id)
+    \/ Is("HandleReadIndex") /\ Takes(s) /\ HandleReadIndex(s, Ev.m)
+    \/ Is("HandleReadIndexReply") /\ Takes(s) /\ HandleReadIndexReply(s, Ev.m)
+    \/ Is("AnswerFollowerRead") /\ AnswerFollowerRead(s, [id |-> Ev.id, index |-> Ev.index])
+    \/ Is("RefuseForLease") /\ Takes(s) /\ RefuseForLease(s, Ev.m)
+    \/ Is("ReadByLease") /\ (Ev.id.via # s => Takes(s)) /\ ReadByLease(s, Ev.id)
+    \/ Is("SendStored") /\ SendStored(s)
+    \/ Is("HandleStored") /\ Takes(s) /\ HandleStored(s, Ev.m)
+    \/ Is("SendBareHeartbeat") /\ SendBareHeartbeat(s, Ev.index)
+    \/ Is("HandleHeartbeat") /\ Takes(s) /\ HandleHeartbeat(s, Ev.m)
+    \/ Is("HandleHeartbeatReply") /\ Takes(s) /\ HandleHeartbeatReply(s, Ev.m)
+    \/ Is("TakeSnapshot") /\ TakeSnapshot(s, Ev.index, Ev.base)
+    \/ Is("SendSnapshot") /\ SendSnapshot(s, Ev.index, Ev.part)
+    \/ Is("HandleChunk") /\ Takes(s) /\ HandleChunk(s, Ev.m)
+    \/ Is("InstallSnapshot") /\ Takes(s) /\ InstallSnapshot(s, Ev.m)
+    \/ Is("AppendExpiry") /\ AppendExpiry(s)
+    \/ Is("Look") /\ UNCHANGED fullVars
+    \/ Is("Receive") /\ Received /\ UNCHANGED fullVars
+
+FullTraceInit == TraceInit /\ InitBeyond
+
+FullTraceNext == l <= Len(Trace) /\ FullAct(Ev.node) /\ FullPost(Ev.node)
+
+FullTraceSpec == FullTraceInit /\ [][FullTraceNext]_<<fullVars, l>>
+==============================================================================

@@ -1,0 +1,81 @@
+----------------------------- MODULE MCFullRaft ------------------------------
+(***************************************************************************)
+(* What the models of the whole Raft share: a scene, elections and         *)
+(* replication. Each of MCRaftEarly, MCRaftRejoin and so on adds the       *)
+(* actions of one feature, and says who may take them. Terms and logs are  *)
+(* bounded by guards, so a model that holds was explored to its end.       *)
+(***************************************************************************)
+EXTENDS FullRaft, TLC
+
+CONSTANTS s1, s2, s3
+
+NoOps(terms) == [i \in 1..Len(terms) |-> [term |-> terms[i], call |-> NoOp]]
+
+MembersEntry(voters, outgoing, learners) ==
+    [term |-> 1, call |-> "members", members |-> [voters |-> voters, outgoing |-> outgoing, learners |-> learners]]
+
+CallOf(client) == [client |-> client, number |-> 1]
+
+\* s1 leads term 1 and has committed its first n entries. The messages of the past are lost.
+Scene(logs, n) ==
+    /\ currentTerm = [s \in Server |-> 1]
+    /\ votedFor = [s \in Server |-> s1]
+    /\ log = logs
+    /\ role = [s \in Server |-> IF s = s1 THEN "leader" ELSE "follower"]
+    /\ leader = [s \in Server |-> IF s = s1 THEN Nil ELSE s1]
+    /\ votes = [s \in Server |-> {}]
+    /\ commitIndex = [s \in Server |-> IF s = s1 THEN n ELSE 0]
+    /\ leadership = [s \in Server |-> FullNotLeading]
+    /\ msgs = {}
+    /\ elected = {<<1, s1>>}
+    /\ committed = SubSeq(logs[s1], 1, n)
+    /\ fresh = TRUE
+    /\ InitBeyond
+
+Settled == Scene([s \in Server |-> NoOps(<<1>>)], 1)
+
+\* Replaces MayStartElection: without pre-vote, more elections happen.
+AnyTime(s) == role[s] # "leader"
+
+\* The reply to a request of an earlier term tells only the later term, which its receiver can learn from any message.
+Current(s, type) == {m \in Inbox(s, type) : m.term = currentTerm[s] /\ m.from # s}
+
+\* s campaigns for the term t.
+CampaignNext(s, t) == currentTerm[s] = t - 1 /\ FullStartElection(s)
+
+\* Denials change nothing, nor do votes beyond a quorum.
+VoteNext(s) ==
+    \/ \E t \in LaterTerms(s) : FullUpdateTerm(s, t)
+    \/ \E m \in Current(s, "RequestVote") : FullHandleRequestVoteRequest(s, m) /\ votedFor'[s] # votedFor[s]
+    \/ /\ role[s] = "candidate"
+       /\ IF IsQuorum(s, votes[s]) THEN FullBecomeLeader(s)
+          ELSE \E m \in Current(s, "RequestVoteReply") : FullHandleVoteReply(s, m)
+
+\* A leader sends its whole log while some of it is not committed.
+LeadNext(s) ==
+    /\ role[s] = "leader" /\ commitIndex[s] < LastIndex(s)
+    /\ \/ FullSendAppendEntries(s, snapshot[s].base, LastIndex(s))
+       \/ \E m \in Current(s, "AppendEntriesReply") : m.index > commitIndex[s] /\ FullHandleAppendEntriesReply(s, m)
+       \/ \E i \in (commitIndex[s] + 1)..LastIndex(s) : FullAdvanceCommitIndex(s, i, {})
+
+FollowNext(s) == \E m \in Current(s, "AppendEntries") : FullHandleAppendEntriesRequest(s, m)
+
+\* s1 has one round confirmed by the servers in S, with bare heartbeats.
+RoundNext(S) ==
+    \/ leadership[s1].round = 0 /\ FullStartRound(s1)
+    \/ /\ leadership[s1].finished < leadership[s1].round
+       /\ \/ SendBareHeartbeat(s1, 0)
+          \/ \E m \in Current(s1, "HeartbeatReply") : HandleHeartbeatReply(s1, m)
+          \/ FullAnswerReads(s1)
+    \/ \E s \in S : \E m \in Current(s, "Heartbeat") : HandleHeartbeat(s, m)
+
+------------------------------------------------------------------------------
+(* All actions of FullRaft, for the first steps from the scene. The other  *)
+(* models take only some of them.                                          *)
+
+IsNearTheScene == /\ msgs = {} /\ leadership[s1].round = 0 /\ LastIndex(s1) = 1
+                  /\ \A s \in Server : disk[s].number = 0
+
+FirstStepsNext == IsNearTheScene /\ FullNext
+FirstStepsSpec == Settled /\ [][FirstStepsNext]_fullVars
+==============================================================================

@@ -1,0 +1,158 @@
+//! Runs of the whole Raft are behaviours of `FullRaft.tla`, and copies of them that break a rule beyond Figure 2 are not.
+use std::{collections::BTreeSet, fs, time::Duration};
+
+use serde_json::{Value as Json, json};
+use synod_lab::{conform::Conforms, raft::FullRaft};
+use synod_protocol::Algorithm;
+use synod_raft::Settings;
+use synod_simulator::Fault;
+use synod_tla::{Original, Shelf};
+
+use crate::conform::{Runs, Setting, are_behaviours, are_behaviours_under, is, next, run_with};
+
+/// Disks lag, and servers and members change often enough for a short run.
+const BUSY: &[(&str, &str)] = &[
+    ("disk.sync", "5ms..40ms"),
+    ("load.churn", "4"),
+    ("load.transfers", "4"),
+    ("nemesis.crash", "every 300ms..900ms for 50ms..300ms"),
+    ("nemesis.wipe", "every 300ms..900ms for 50ms..100ms"),
+];
+
+const BUSY_RUNS: Runs = Runs {
+    seeds: 4,
+    nodes: &[4],
+    operations: 80,
+    faults: &[Fault::Loss, Fault::Crash, Fault::Wipe],
+    actions: 2_000,
+};
+
+fn with_everything(nodes: u32) -> Settings {
+    let mut settings = FullRaft::config(nodes);
+    settings.snapshot_after_bytes = Some(1);
+    settings.max_bytes_per_message = Some(100);
+    settings.max_entries_per_apply = Some(3);
+    settings.lease_drift_ppm = Some(0);
+    settings.follower_reads = true;
+    settings.session_timeout = Some(Duration::from_millis(700));
+    settings
+}
+
+#[test]
+fn usual_runs_under_all_faults_are_behaviours_of_the_spec() {
+    let runs = Runs { seeds: 3, nodes: &[3, 5, 1], operations: 60, faults: &Fault::EVERY, actions: 1_500 };
+    are_behaviours::<FullRaft>(&runs, &["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"]);
+}
+
+#[test]
+fn runs_without_early_sends_are_behaviours_of_the_spec() {
+    let config = |nodes| {
+        let mut settings = with_everything(nodes);
+        (settings.send_early, settings.lease_drift_ppm) = (false, None);
+        settings
+    };
+    let runs = Runs { seeds: 2, ..BUSY_RUNS };
+    let setting = Setting { set: BUSY, ..runs.with(config) };
+    are_behaviours_under::<FullRaft>(&runs, &setting, &["SendHeartbeat", "TakeSnapshot", "AnswerReads"]);
+}
+
+/// Each copy ends with the action that must not be possible, so that nothing after it can be the reason for its rejection.
+#[test]
+fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
+    let shelf = Shelf::unpack().expect("a temporary folder");
+    let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
+    let mut missing: BTreeSet<_> =
+        actions(&shelf).into_iter().chain(EDITS.iter().map(|it| it.0.to_owned())).collect();
+    for seed in 0..BUSY_RUNS.seeds {
+        let (constants, events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
+        let original = Original::follow(&shelf, FullRaft::SPEC, &constants, &events).expect("a verdict");
+        let original = original.unwrap_or_else(|| panic!("seed {seed} is rejected as it is"));
+        missing.retain(|action| !events.iter().any(|event| is(event, &[action])));
+        for (name, action, edit) in EDITS {
+            let Some(place) = next(&events, 0, |event| is(event, &[action])) else { continue };
+            let mut copy = events[..=place].to_vec();
+            copy[place].as_object_mut().expect("an action is an object").remove("post");
+            edit(&mut copy, place);
+            assert!(!original.accepts_copy(&copy).expect("a verdict"), "seed {seed}: {name} is accepted");
+            missing.remove(*name);
+        }
+    }
+    assert!(missing.is_empty(), "no run had {missing:?}");
+}
+
+/// Changes a run that ends at this place.
+type Edit = fn(&mut Vec<Json>, usize);
+
+/// What goes wrong, the action at whose first occurrence it does, and the edit.
+const EDITS: &[(&str, &str, Edit)] = &[
+    ("Stored arrives before the sync", "HandleStored", |run, at| without_syncs(run, at, "BecomeLeader")),
+    ("an acknowledgement arrives before the sync", "HandleAppendEntriesReply", |run, at| {
+        without_syncs(run, at, "HandleAppendEntriesRequest");
+    }),
+    ("a heartbeat commits too much", "SendBareHeartbeat", |run, at| run[at]["index"] = json!(1_000)),
+    ("a snapshot has more than is committed", "TakeSnapshot", |run, at| run[at]["index"] = json!(1_000)),
+    ("a dropped entry is sent", "SendSnapshot", |run, at| {
+        run[at] = json!({ "action": "SendAppendEntries", "node": run[at]["node"], "prev": 0, "upTo": 1 });
+    }),
+    ("a snapshot is installed without its data", "HandleChunk", |run, at| then(run, at, "InstallSnapshot")),
+    ("an old snapshot is installed", "InstallSnapshot", |run, at| then(run, at, "InstallSnapshot")),
+    ("voters change in one step", "AppendMembers", |run, at| {
+        run[at]["members"] =
+            json!({ "voters": { "$set": ["n1"] }, "outgoing": { "$set": [] }, "learners": { "$set": [] } });
+    }),
+    ("members change before the last change is committed", "AppendMembers", |run, at| {
+        then(run, at, "AppendMembers");
+        run[at + 1]["members"]["outgoing"] = json!({ "$set": [] });
+    }),
+    ("a blank server campaigns", "AskToJoin", |run, at| then(run, at, "StartPreVote")),
+    ("a server is admitted at once", "HandleJoin", |run, at| then(run, at, "SendAdmit")),
+    ("a server campaigns below its floor", "HandleAdmit", |run, at| then(run, at, "StartPreVote")),
+    ("a lease begins before its round is confirmed", "StartRound", read_by_lease),
+    ("a lease outlasts TimeoutNow", "SendTimeoutNow", read_by_lease),
+    ("a follower reads by an index of its own", "AnswerFollowerRead", |run, at| run[at]["index"] = json!(0)),
+    ("a follower lets sessions expire", "HandleHeartbeat", |run, at| then(run, at, "AppendExpiry")),
+];
+
+/// The same node goes on with this action, and with the same arguments.
+fn then(run: &mut Vec<Json>, at: usize, action: &str) {
+    run.push(run[at].clone());
+    run[at + 1]["action"] = json!(action);
+}
+
+fn read_by_lease(run: &mut Vec<Json>, at: usize) {
+    then(run, at, "ReadByLease");
+    run[at + 1]["id"] = json!({ "call": "a read", "via": run[at]["node"] });
+}
+
+/// The sender of the last message has synced nothing since its first action of this name.
+fn without_syncs(run: &mut Vec<Json>, at: usize, since: &str) {
+    let sender = run[at]["m"]["from"].clone();
+    let mut has_begun = false;
+    run.retain(|event| {
+        has_begun |= event["node"] == sender && is(event, &[since]);
+        !(has_begun && event["node"] == sender && is(event, &["Sync"]))
+    });
+}
+
+/// Films name each action with its module.
+#[test]
+fn each_action_is_defined_in_the_module_that_the_lab_names() {
+    let shelf = Shelf::unpack().expect("a temporary folder");
+    for action in actions(&shelf) {
+        let module = FullRaft::module_of(&action);
+        assert!(text_of(&shelf, module).contains(&format!("\n{action}(")), "{module} lacks {action}");
+    }
+}
+
+/// The actions that the trace spec follows, without the two that only look.
+fn actions(shelf: &Shelf) -> Vec<String> {
+    let text = text_of(shelf, "FullRaftTrace");
+    let names = text.split("Is(\"").skip(1).filter_map(|rest| rest.split('"').next());
+    let names: Vec<_> = names.filter(|name| !["Look", "Receive"].contains(name)).map(str::to_owned).collect();
+    assert!(names.len() > 40, "only {names:?}");
+    names
+}
+
+fn text_of(shelf: &Shelf, module: &str) -> String {
+    fs::read_to_string(shelf.folder().join(format!("raft/{module}.tla"))).expect("a module of the spec")
+}
