@@ -250,8 +250,9 @@ fn actions(spec: &str) -> BTreeSet<String> {
     actions.into_iter().map(|action| action.trim_start_matches("Full").to_owned()).collect()
 }
 
+/// The words outside of strings: the type of a message may have the name of an action.
 fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !(c.is_alphanumeric() || c == '_'))
+    text.split('"').step_by(2).flat_map(|code| code.split(|c: char| !(c.is_alphanumeric() || c == '_')))
 }
 
 /// Name and body of each definition that begins at the edge of a line; comments do not count.

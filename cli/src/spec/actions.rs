@@ -139,8 +139,14 @@ fn with_history(
     added: &Definitions,
 ) -> Option<Vec<(String, String)>> {
     let mut chain = vec![model];
-    while let Some(next) = modules.get(*chain.last()?)?.extends().find(|name| modules.contains_key(*name)) {
-        chain.push(next);
+    let mut to_read = vec![model];
+    while let Some(module) = to_read.pop() {
+        for next in modules.get(module)?.extends().filter(|name| modules.contains_key(*name)) {
+            // A module that several others extend stands once, behind all of them.
+            chain.retain(|name| *name != next);
+            chain.push(next);
+            to_read.push(next);
+        }
     }
     let find = |name: &str| {
         let name = name.rsplit('!').next().unwrap_or(name);
@@ -361,6 +367,7 @@ mod tests {
             ("chain-replication/MCCraq.wit_dirty_old", "TellVersion s2 s1"),
             ("paxos/MCMultiPaxos.wit_overruled", "Choose s2 1"),
             ("raft/MCRaft.wit_two_leaders", "BecomeLeader s2"),
+            ("raft/MCRaftSnapshots.wit_snapshot_installed", "FullAdvanceCommitIndex s1 2 {}"),
         ] {
             let model = shelf.model(cfg).expect("there is one");
             let outcome = Engine::TlaChecker.run(&shelf, model).expect("a verdict");
