@@ -63,13 +63,20 @@ fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
     let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
     let mut missing: BTreeSet<_> =
         actions(&shelf).into_iter().chain(EDITS.iter().map(|it| it.0.to_owned())).collect();
-    for seed in 0..BUSY_RUNS.seeds {
+    for seed in 0..5 * BUSY_RUNS.seeds {
+        // A change of the code changes the runs, and then a rare action may need further seeds.
+        if seed >= BUSY_RUNS.seeds && missing.is_empty() {
+            break;
+        }
         let (constants, events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
         let original = Original::follow(&shelf, FullRaft::SPEC, &constants, &events).expect("a verdict");
         let original = original.unwrap_or_else(|| panic!("seed {seed} is rejected as it is"));
         missing.retain(|action| !events.iter().any(|event| is(event, &[action])));
         for (name, action, edit) in EDITS {
-            let Some(place) = next(&events, 0, |event| is(event, &[action])) else { continue };
+            let Some(place) = next(&events, 0, |event| is(event, &[action]) && !acknowledges_nothing(event))
+            else {
+                continue;
+            };
             let mut copy = events[..=place].to_vec();
             copy[place].as_object_mut().expect("an action is an object").remove("post");
             edit(&mut copy, place);
@@ -78,6 +85,11 @@ fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
         }
     }
     assert!(missing.is_empty(), "no run had {missing:?}");
+}
+
+/// Such a reply need not wait for a sync.
+fn acknowledges_nothing(event: &Json) -> bool {
+    event["m"]["index"] == 0 || event["m"]["outcome"] == "conflict"
 }
 
 /// Changes a run that ends at this place.
