@@ -69,10 +69,9 @@ impl Node for Asker {
 
     fn on_request(&mut self, from: Caller, _: &bool, out: &mut Effects<Self>) {
         (self.asked, self.yes) = (Some(from), BTreeSet::from([self.id]));
-        (1..=NODES)
-            .map(NodeId)
-            .filter(|to| *to != self.id)
-            .for_each(|to| out.send(to, Talk::Ask(from.number)));
+        // The second question leaves first, and must not make the watch forget the other.
+        out.send(NodeId(2), Talk::Ask(from.number));
+        out.send_early(NodeId(3), Talk::Ask(from.number));
     }
 
     fn view(&self) {}

@@ -41,6 +41,20 @@ fn a_forgotten_vote_is_found_and_the_way_is_a_shortest_one() {
 }
 
 #[test]
+fn a_vote_that_is_sent_early_counts_although_a_crash_loses_its_record() {
+    for cursors in [Cursors::Records, Cursors::Both] {
+        let scope = Scope { cursors, ..Scope::new("votes", "", 3, 3, budget("crashes=1,timers=2")) };
+        let found = explored(Cluster::<Voter<true, true>, Leaders>::new(scope, None), Engine::Bfs);
+        assert_eq!(property(&found), ONE_LEADER);
+        let actions = found.counterexample.expect("it is violated").actions;
+        assert!(
+            actions.iter().any(|action| matches!(action, Action::Crash { lose: 1.., .. })),
+            "{actions:#?}"
+        );
+    }
+}
+
+#[test]
 fn a_vote_that_is_written_is_kept_in_every_state() {
     for (text, unique, generated) in
         [("crashes=1,timers=2", 7_536, 19_879), ("drops=1,duplicates=1,timers=2", 11_131, 42_118)]

@@ -8,9 +8,9 @@ use synod_protocol::{
 };
 
 /// Votes as Raft does, and no more: a candidate with a majority leads its term. Without `PERSIST` it is wrong: a vote
-/// does not survive a crash.
+/// does not survive a crash. With `EARLY` it is wrong, too: a vote is sent before it is durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Voter<const PERSIST: bool> {
+pub(crate) struct Voter<const PERSIST: bool, const EARLY: bool = false> {
     id: NodeId,
     nodes: u32,
     disk: Stable<Ballot>,
@@ -48,7 +48,7 @@ impl Durable for Ballot {
     }
 }
 
-impl<const PERSIST: bool> Voter<PERSIST> {
+impl<const PERSIST: bool, const EARLY: bool> Voter<PERSIST, EARLY> {
     fn write(&mut self, out: &mut Effects<Self>) {
         if PERSIST {
             self.disk.write(Ballot { term: self.term, voted_for: self.voted_for }, out);
@@ -56,7 +56,7 @@ impl<const PERSIST: bool> Voter<PERSIST> {
     }
 }
 
-impl<const PERSIST: bool> Node for Voter<PERSIST> {
+impl<const PERSIST: bool, const EARLY: bool> Node for Voter<PERSIST, EARLY> {
     type Config = u32;
     type Message = Vote;
     type Timer = ();
@@ -95,7 +95,7 @@ impl<const PERSIST: bool> Node for Voter<PERSIST> {
             Vote::Ask(_) if self.voted_for.is_none_or(|candidate| candidate == from) => {
                 self.voted_for = Some(from);
                 self.write(out);
-                out.send(from, Vote::Yes(term));
+                if EARLY { out.send_early(from, Vote::Yes(term)) } else { out.send(from, Vote::Yes(term)) }
             }
             Vote::Yes(_) if self.voted_for == Some(self.id) => {
                 self.votes += 1;
@@ -121,11 +121,15 @@ pub(crate) struct Leaders(Vec<(u64, NodeId)>);
 pub(crate) const ONE_LEADER: &str = "One leader per term";
 pub(crate) const LEADER: &str = "a leader is elected";
 
-impl<const PERSIST: bool> Watch<Voter<PERSIST>> for Leaders {
+impl<const PERSIST: bool, const EARLY: bool> Watch<Voter<PERSIST, EARLY>> for Leaders {
     const ALWAYS: &'static [&'static str] = &[ONE_LEADER];
     const SOMETIMES: &'static [&'static str] = &[LEADER];
 
-    fn watch(&mut self, moment: &Moment<'_, Voter<PERSIST>>, seen: &mut Seen) -> Result<(), Violation> {
+    fn watch(
+        &mut self,
+        moment: &Moment<'_, Voter<PERSIST, EARLY>>,
+        seen: &mut Seen,
+    ) -> Result<(), Violation> {
         let Voter { term, id, leads: true, .. } = *moment.after else { return Ok(()) };
         seen.see(LEADER);
         match self.0.iter().find(|(known, _)| *known == term) {

@@ -3,6 +3,7 @@ mod clients;
 mod contract;
 mod determinism;
 mod disk;
+mod early;
 mod fair_weather;
 mod faults;
 mod journal;

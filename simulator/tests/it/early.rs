@@ -1,0 +1,228 @@
+//! Early sends, messages to oneself and the number of a disk: in the simulator, in a world, by hand, and before the contract's checker.
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{
+    Caller, ClientId, Durable, Effects, Message, Never, Node, NodeId, Nodes, Observer, PacketId, Place,
+    Recording, Stable, Step, Violation, What, by_hand::Cluster, contract::Checker,
+};
+use synod_simulator::untimed::{Action, Address, Extract, World};
+use synod_simulator::{Config, Draws, Fault, LivenessGoal, Simulation};
+
+const N1: NodeId = NodeId(1);
+const N2: NodeId = NodeId(2);
+
+/// Counts calls on its disk, and tells n2 each count twice: when it is durable, and early. It tells itself as well.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Herald {
+    id: NodeId,
+    disk: u64,
+    count: Stable<Count>,
+    /// The highest count that n1 has told this node.
+    heard: u64,
+}
+
+/// The places of a call's effects.
+const ORDINARY: u32 = 1;
+const EARLY: u32 = 2;
+const TO_ITSELF: u32 = 3;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Count(u64);
+
+impl Durable for Count {
+    type Record = u64;
+    fn apply(&mut self, count: &u64) {
+        self.0 = *count;
+    }
+}
+
+impl Message for Count {
+    fn kind(&self) -> &'static str {
+        "Count"
+    }
+}
+
+impl Node for Herald {
+    type Config = ();
+    type Message = Count;
+    type Timer = Never;
+    type Request = ();
+    type Response = ();
+    type Event = Never;
+    type Record = u64;
+    type Durable = Count;
+    type View = u64;
+
+    fn boot(id: NodeId, (): &(), count: Count, out: &mut Effects<Self>) -> Self {
+        Herald { id, disk: out.disk(), count: Stable::recovered(count), heard: 0 }
+    }
+
+    fn on_message(&mut self, from: NodeId, count: &Count, _: &mut Effects<Self>) {
+        if from == N1 {
+            self.heard = self.heard.max(count.0);
+        }
+    }
+
+    fn on_timer(&mut self, timer: Never, _: &mut Effects<Self>) {
+        match timer {}
+    }
+
+    fn on_request(&mut self, from: Caller, (): &(), out: &mut Effects<Self>) {
+        let count = self.count.0 + 1;
+        self.count.write(count, out);
+        out.send(N2, Count(count));
+        out.send_early(N2, Count(count));
+        out.send(self.id, Count(count));
+        out.reply(from, ());
+    }
+
+    fn view(&self) -> u64 {
+        self.disk
+    }
+}
+
+/// Claims that n2 never hears a count that n1 forgets. Only an early send can refute that.
+struct NothingForgotten;
+
+impl Observer<Herald> for NothingForgotten {
+    fn observe(&mut self, _: &Step<'_, Herald>, nodes: Nodes<'_, Herald>) -> Result<(), Violation> {
+        match nodes.get(N1).zip(nodes.get(N2)) {
+            Some((n1, n2)) if n2.heard > n1.count.0 => {
+                Err(Violation::new("Nothing forgotten", "n2 knows more"))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+fn run(seed: u64, faults: &[Fault], observer: &mut dyn Observer<Herald>) -> Option<Violation> {
+    let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
+    let mut config = Config { nodes: 3, operations: 300, liveness, ..Config::new(seed) }.with_faults(faults);
+    config.process.may_wipe = faults.contains(&Fault::Wipe);
+    config.client.think = Duration::ZERO..Duration::from_millis(400);
+    config.disk.sync = Duration::from_millis(50)..Duration::from_millis(100);
+    config.set_knob("nemesis.crash", "every 100ms..1s for 50ms..100ms").expect("a knob");
+    if config.process.may_wipe {
+        config.set_knob("nemesis.wipe", "every 100ms..1s for 50ms..100ms").expect("a knob");
+    }
+    let ask = |_: ClientId, _: u64, _: &mut Draws| ();
+    Simulation::new(config, (), ask, (observer, Checker::new(()))).expect("sound knobs").run().violation
+}
+
+#[test]
+fn an_early_send_leaves_in_its_step_unless_a_crash_cuts_that_short() {
+    let mut crashes = BTreeSet::new();
+    for seed in 0..30 {
+        let mut recording = Recording::default();
+        let faults = [Fault::Crash, Fault::Disk, Fault::Pause, Fault::SlowNode];
+        assert_eq!(run(seed, &faults, &mut recording), None, "seed {seed}");
+        for steps in recording.steps().windows(3).filter(|steps| !steps[0].what.effects().is_empty()) {
+            let has_left = matches!(steps[1].what, What::Sent { effect: EARLY, .. });
+            let next = &steps[1 + usize::from(has_left)];
+            let has_crashed = matches!(next.what, What::Crashed { .. }) && next.at == steps[0].at;
+            assert!(has_left || has_crashed, "seed {seed}: {steps:?}");
+            crashes.extend(has_crashed.then_some(has_left));
+        }
+    }
+    assert_eq!(crashes.len(), 2, "crashes come before and after the early send");
+}
+
+#[test]
+fn a_run_that_loses_a_record_behind_an_early_send_fails_without_its_times_too() {
+    let mut found = 0;
+    for seed in 0..40 {
+        let mut observers = (Extract::default(), NothingForgotten);
+        let Some(violation) = run(seed, &[Fault::Crash, Fault::Disk], &mut observers) else { continue };
+        let mut world = World::new(3, (), (Checker::new(()), NothingForgotten));
+        for action in observers.0.actions() {
+            world.act(action);
+        }
+        assert_eq!((world.violation(), &*violation.property), (Some(&violation), "Nothing forgotten"));
+        found += 1;
+    }
+    assert!(found > 2, "found in {found} of 40 seeds");
+}
+
+const CALL: Action<Herald> = Action::Request { client: ClientId(1), via: N1, request: (), arrives: true };
+
+#[test]
+fn in_a_world_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
+    let newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
+    let crash = || Action::Crash { node: N1, lose: 1 };
+    for (first, second, kept) in
+        [(newest(N2), crash(), 0), (crash(), newest(N2), 0), (newest(N1), crash(), 1)]
+    {
+        let mut world = World::new(2, (), Checker::new(()));
+        for action in [CALL, first, second, Action::Boot { node: N1 }] {
+            assert!(world.act(&action), "{action} cannot happen");
+        }
+        assert_eq!((world.violation(), world.nodes().get(N1).map(|node| node.count.0)), (None, Some(kept)));
+    }
+}
+
+/// After a call, a harness lets out some effects before the sync, and others after it.
+fn breach(before: &[u32], after: &[u32]) -> Option<String> {
+    let mut world = World::new(2, (), Recording::default());
+    let booted = [N1, N2].map(|id| world.nodes().get(id).cloned());
+    world.act(&CALL);
+    let called = [N1, N2].map(|id| world.nodes().get(id).cloned());
+    let mut steps = world.observer().steps()[..4].to_vec();
+    let effects = before.iter().map(Some).chain([None]).chain(after.iter().map(Some));
+    for (effect, number) in effects.zip(4..) {
+        let what = effect.map_or(What::Synced { records: 1 }, |&effect| {
+            let to = Place::Node(if effect == TO_ITSELF { N1 } else { N2 });
+            What::Sent { packet: PacketId(number), to, cause: 3, effect }
+        });
+        steps.push(Step { number, at: world.now(), place: Place::Node(N1), what });
+    }
+    let mut checker = Checker::new(());
+    let nodes = |step: u64| Nodes::new(if step < 3 { &booted } else { &called });
+    steps.iter().find_map(|step| checker.observe(step, nodes(step.number)).err()).map(|it| it.property.into())
+}
+
+#[test]
+fn the_contract_lets_an_early_send_leave_at_any_time_and_no_other() {
+    assert_eq!(breach(&[EARLY], &[ORDINARY, TO_ITSELF]), None);
+    assert_eq!(breach(&[], &[ORDINARY, EARLY, TO_ITSELF]), None);
+    assert_eq!(breach(&[], &[ORDINARY, TO_ITSELF, EARLY]), None);
+    assert!(breach(&[EARLY, ORDINARY], &[]).is_some_and(|rule| rule.contains("rule 1")));
+    assert!(breach(&[EARLY], &[TO_ITSELF]).is_some_and(|rule| rule.contains("rule 1")));
+    assert!(breach(&[EARLY], &[EARLY]).is_some_and(|rule| rule.contains("rule 5")));
+}
+
+#[test]
+fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself() {
+    let mut cluster = Cluster::<Herald, ()>::with((), 2, |_| Ok(()));
+    cluster.slow_disk(1);
+    cluster.call(1, 1, 1, ());
+    assert_eq!((cluster.kinds_on_the_way(), cluster.disk(1).0), (vec![(1, 2, "Count")], 0));
+    cluster.isolate(1);
+    cluster.sync(1);
+    assert_eq!((cluster.network.len(), cluster.deliver()), (3, 1));
+    assert_eq!((cluster.node(1).heard, cluster.node(2).heard), (1, 0));
+}
+
+#[test]
+fn a_node_boots_knowing_how_often_its_disk_was_replaced() {
+    let mut cluster = Cluster::<Herald, ()>::with((), 2, |_| Ok(()));
+    for id in [1, 1, 2] {
+        cluster.crash(id);
+        cluster.wipe(id);
+        cluster.restart(id);
+    }
+    let mut recording = Recording::default();
+    assert_eq!(run(1, &[Fault::Wipe, Fault::Crash], &mut recording), None);
+    for steps in [&cluster.steps, recording.steps()] {
+        let mut wipes = [0; 4];
+        for step in steps {
+            match (&step.what, step.place) {
+                (What::Wiped, Place::Node(id)) => wipes[id.0 as usize] += 1,
+                (What::Booted { view, .. }, Place::Node(id)) => assert_eq!(*view, wipes[id.0 as usize]),
+                _ => {}
+            }
+        }
+        assert!(wipes.iter().any(|wipes| *wipes > 1), "{wipes:?}");
+    }
+}
