@@ -39,6 +39,7 @@ mod catch_up;
 mod client;
 mod read;
 mod lease;
+mod slow_disks;
 
 mod event;
 pub use event::{MultiPaxosEvent, Objection, View, Why};

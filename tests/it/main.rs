@@ -4,6 +4,7 @@
 mod architecture;
 mod comparison;
 mod moves;
+mod multi_paxos_disks;
 mod mutants;
 mod tidy;
 

@@ -96,7 +96,10 @@ Keeps(s) ==
     /\ "schedule" \in DOMAIN Ev
     /\ Ev.schedule = SubSeq(schedule'.eras, CurrentEpoch(snapshot'[s]), LatestEpoch(snapshot'[s]))
 
-Tells(s) == /\ Ev.action \in {"Choose", "Learn", "Reexecute"} => Reconfigures(s)
+\* A follower executes a long log in later steps, which are no actions. Its next snapshot shows what it came to.
+Defers == Ev.action # "Choose" /\ "deferred" \in DOMAIN Ev
+
+Tells(s) == /\ (Ev.action \in {"Choose", "Learn", "Reexecute"} /\ ~Defers) => Reconfigures(s)
             /\ Ev.action \in {"TakeSnapshot", "InstallSnapshot"} => Keeps(s)
 
 ------------------------------------------------------------------------------

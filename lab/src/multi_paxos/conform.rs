@@ -85,8 +85,7 @@ impl Conforms for MultiPaxos {
 
 /// A server that boots executes its log again and notes no event for it, so the action is recognised by the boot.
 fn executed_again(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
-    let reconfigured = reconfigured(done.effects);
-    done.input.is_none().then(|| (0, json!({ "action": "Reexecute", "reconfigured": reconfigured })))
+    done.input.is_none().then(|| (0, with_execution(json!({ "action": "Reexecute" }), done.effects)))
 }
 
 /// A leader that takes a read notes no event, so the action is recognised by the request.
@@ -129,7 +128,7 @@ fn action_of(name: &str, event: &Event, effects: &[Effect<MultiPaxosNode>]) -> J
         }
         Event::Chose { through, .. } | Event::Learned { through, .. } => {
             action["through"] = json!(through.0);
-            action["reconfigured"] = reconfigured(&effects[1..]);
+            action = with_execution(action, &effects[1..]);
         }
         Event::Installed { through } => {
             action["through"] = json!(through.0);
@@ -142,6 +141,16 @@ fn action_of(name: &str, event: &Event, effects: &[Effect<MultiPaxosNode>]) -> J
         }
         Event::AnsweredReads { reads, .. } => action["reads"] = json!(reads),
         _ => {}
+    }
+    action
+}
+
+/// Adds what the action's slots say of the acceptors, or that the server does not know yet because it executes them later.
+fn with_execution(mut action: Json, effects: &[Effect<MultiPaxosNode>]) -> Json {
+    if effects.iter().any(|effect| matches!(effect, Effect::Event(Event::Deferred { .. }))) {
+        action["deferred"] = json!(true);
+    } else {
+        action["reconfigured"] = reconfigured(effects);
     }
     action
 }
@@ -203,7 +212,7 @@ fn sends(message: &Message<Store>, before: &[Effect<MultiPaxosNode>]) -> Option<
 }
 
 /// The message that was handled, as the spec has it in `msgs`. `None` for a refusal: the spec has none, since a refusal only
-/// tells a server which ballot to begin next.
+/// tells a server which ballot to begin next. Nor has it pings and pongs, which only say how long to wait.
 fn message_of(from: NodeId, message: &Message<Store>) -> Option<Json> {
     let mut json = match message {
         Message::Prepare { ballot, chosen } => json!({ "ballot": number(*ballot), "chosen": chosen.0 }),
@@ -234,7 +243,7 @@ fn message_of(from: NodeId, message: &Message<Store>) -> Option<Json> {
         Message::Install { ballot, snapshot } => {
             json!({ "ballot": number(*ballot), "snapshot": snapshot.through.0 })
         }
-        Message::Nack { .. } => return None,
+        Message::Nack { .. } | Message::Ping { .. } | Message::Pong { .. } => return None,
     };
     json["type"] = json!(synod_protocol::Message::kind(message));
     json["from"] = json!(from.to_string());

@@ -167,7 +167,8 @@ impl Simulated for MultiPaxos {
         situations::predicates()
     }
 
-    const KINDS: &'static [&'static str] = &["Prepare", "Promise", "Accept", "Accepted", "Nack", "Install"];
+    const KINDS: &'static [&'static str] =
+        &["Prepare", "Promise", "Accept", "Accepted", "Nack", "Install", "Ping", "Pong"];
 
     fn label(message: &MultiPaxosMessage<Store>) -> String {
         message.to_string()

@@ -57,7 +57,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
             Timer::Heartbeat => {
                 Some(Story::background(node, format!("heartbeats ballot={} {node}", view.promised)))
             }
-            Timer::LeaderContact | Timer::CheckQuorum => None,
+            Timer::LeaderContact | Timer::CheckQuorum | Timer::Execute => None,
         }
     }
 
@@ -121,6 +121,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
             }),
             MultiPaxosEvent::LostLeader { leader } => Some(Turn::Misses { leader: *leader }),
             MultiPaxosEvent::LostQuorum { .. } => Some(Turn::Resigns { why: "hears no majority" }),
+            MultiPaxosEvent::Stalled { .. } => Some(Turn::Resigns { why: "waits too long for disks" }),
             MultiPaxosEvent::SteppedDown { .. } => Some(Turn::Resigns { why: "hears of a later ballot" }),
             _ => None,
         }

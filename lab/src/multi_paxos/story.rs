@@ -66,6 +66,9 @@ impl Summary<MultiPaxosNode> for MultiPaxosSummary {
             MultiPaxosEvent::LostQuorum { ballot } => {
                 Some(Line::new(format!("{node} hears no quorum and gives up ballot {ballot}")))
             }
+            MultiPaxosEvent::Stalled { ballot } => {
+                Some(Line::new(format!("{node} has waited too long for disks and gives up ballot {ballot}")))
+            }
             MultiPaxosEvent::WasRefused { ballot, promised } => Some(Line::detail(format!(
                 "{node} hears that its ballot {ballot} is overruled by {promised}"
             ))),

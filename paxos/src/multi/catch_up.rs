@@ -58,6 +58,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         for (peer, slots) in lost {
             self.send_accept(peer, slots, out);
         }
+        self.ping_the_late(out);
     }
 
     /// Sends the values of these slots, of which this server has votes; or none.

@@ -15,7 +15,8 @@ pub struct Config {
     /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members.
     pub spares: Vec<NodeId>,
     pub quorums: QuorumSizes,
-    /// How long a leader may be silent until somebody begins a ballot of their own, drawn anew each time.
+    /// How long a leader may be silent until somebody begins a ballot of their own, drawn anew each time. It doubles,
+    /// up to eight times its length, while elections fail.
     pub election_timeout: Range<Duration>,
     /// How often an idle leader is heard. A few of these must fit into the shortest election timeout.
     pub heartbeat_interval: Duration,
@@ -26,7 +27,7 @@ pub struct Config {
     pub max_slots_per_message: usize,
     /// The most runs of slots that the leader has proposed and not seen chosen.
     pub max_runs_in_flight: usize,
-    /// A snapshot is taken when so many slots were executed after the last one.
+    /// A snapshot is taken when the slots executed after the last one outweigh it, and are at least so many.
     pub snapshot_every: usize,
     /// So many slots before a snapshot stay in the log, for those who lag a little.
     pub kept_behind_snapshot: usize,

@@ -31,6 +31,7 @@ use crate::Ballot;
 use super::{
     MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Objection, Promise, Record, Slot, Vote, Why,
     node::{Role, Timer},
+    slow_disks::{Backoff, Support},
 };
 
 /// How many times longer a server waits that is no acceptor.
@@ -72,7 +73,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
             return;
         };
-        if self.is_bound_to_another(self.id, out) {
+        // A candidate has to know who decides the next slots, and learns that by executing those before.
+        if self.executed < self.chosen || self.is_bound_to_another(self.id, out) {
             return out.set_timer(Timer::Election, self.election_timeout());
         }
         let chosen = self.chosen;
@@ -81,6 +83,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             self.follow(None, out);
         }
         out.note(MultiPaxosEvent::Prepared { ballot, chosen });
+        self.backoff.promise(self.promised(), ballot);
         self.persistent.write(Record::Promised(ballot), out);
         self.highest = ballot;
         let own = self.persistent.votes.range(chosen.next()..);
@@ -175,6 +178,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         let votes = self.persistent.votes.range(after.next()..);
         let votes: Arc<[_]> = votes.map(|(slot, vote)| (*slot, vote.clone())).collect();
         out.note(MultiPaxosEvent::Promised { ballot, votes: votes.len() as u64 });
+        self.backoff.promise(promised, ballot);
         self.persistent.write(Record::Promised(ballot), out);
         out.set_timer(Timer::Election, self.election_timeout());
         out.send(from, MultiPaxosMessage::Promise(Promise { ballot, votes, snapshot }));
@@ -232,6 +236,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             Role::Follower { leader: None } => {}
         }
         if leader.is_some() {
+            self.backoff = Backoff::default();
             if election_is_armed {
                 out.cancel_timer(Timer::Election);
             }
@@ -246,23 +251,21 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn check_quorum(&mut self, out: &mut Effects<Self>) {
         let (me, ballot) = (self.id, self.promised());
         let Role::Leader(leadership) = &mut self.role else { return };
-        let heard = mem::take(&mut leadership.heard);
-        let phase_2 = &self.schedule.current().quorums.phase_2;
-        if !self.schedule.has(me) {
-            self.follow(None, out);
-        } else if phase_2.reached(|member| member == me || heard.contains(&member)) {
-            self.arm_check_quorum(out);
-        } else {
-            out.note(MultiPaxosEvent::LostQuorum { ballot });
-            self.follow(None, out);
+        if self.schedule.has(me) {
+            match leadership.contact.check(me, &self.schedule.current().quorums.phase_2) {
+                Support::Enough => return self.arm_check_quorum(out),
+                Support::Silent => out.note(MultiPaxosEvent::LostQuorum { ballot }),
+                Support::Stalled => out.note(MultiPaxosEvent::Stalled { ballot }),
+            }
         }
+        self.follow(None, out);
     }
 
     /// How long this server waits for others to lead. A server that is no acceptor waits longer: it is to lead only if
     /// no acceptor does, which happens when the acceptors do not know yet that they are acceptors.
     pub(crate) fn election_timeout(&self) -> Range<Duration> {
         let Range { start, end } = self.config.election_timeout;
-        let patience = if self.schedule.has(self.id) { 1 } else { OUTSIDER };
+        let patience = self.backoff.factor() * if self.schedule.has(self.id) { 1 } else { OUTSIDER };
         start.saturating_mul(patience)..end.saturating_mul(patience)
     }
 

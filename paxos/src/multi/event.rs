@@ -48,7 +48,7 @@ pub enum MultiPaxosEvent {
         ballot: Ballot,
         through: Slot,
     },
-    /// A follower was told so, knows the values, and executed them.
+    /// A follower was told so, knows the values, and executes them.
     Learned {
         ballot: Ballot,
         through: Slot,
@@ -121,6 +121,14 @@ pub enum MultiPaxosEvent {
     IgnoredVotes {
         after: Slot,
     },
+    /// A phase-2 quorum answers the leader's pings, but has long answered nothing that waits for a disk.
+    Stalled {
+        ballot: Ballot,
+    },
+    /// More slots are chosen than one step executes. Those after `executed` follow in later steps.
+    Deferred {
+        executed: Slot,
+    },
 }
 
 /// Why an acceptor refused a ballot. Versions that did not tell it left it out.
@@ -178,6 +186,8 @@ impl Event for MultiPaxosEvent {
             MultiPaxosEvent::OutOfBallots => "out_of_ballots",
             MultiPaxosEvent::IgnoredVotes { .. } => "ignored_votes",
             MultiPaxosEvent::IgnoredNonsense { .. } => "ignored_nonsense",
+            MultiPaxosEvent::Stalled { .. } => "stalled",
+            MultiPaxosEvent::Deferred { .. } => "deferred",
         }
     }
 
@@ -203,6 +213,8 @@ impl Event for MultiPaxosEvent {
             | MultiPaxosEvent::WasRefused { .. }
             | MultiPaxosEvent::SawCallAgain { .. }
             | MultiPaxosEvent::Reconfigured { .. }
+            | MultiPaxosEvent::Stalled { .. }
+            | MultiPaxosEvent::Deferred { .. }
             | MultiPaxosEvent::OutOfBallots
             | MultiPaxosEvent::IgnoredVotes { .. }
             | MultiPaxosEvent::IgnoredNonsense { .. } => None,
@@ -219,7 +231,7 @@ pub struct View {
     pub leader: Option<NodeId>,
     /// The last slot that it voted for.
     pub last_voted: Slot,
-    /// All slots up to here are known to be chosen, and were executed.
+    /// All slots up to here are known to be chosen. A follower may still be executing them.
     pub chosen: Slot,
     /// The last slot of its snapshot.
     pub snapshot: Slot,

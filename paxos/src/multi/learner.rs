@@ -1,9 +1,25 @@
 //! The learner: which slots are chosen, and their execution in order (§3); snapshots of what they came to.
 use alloc::sync::Arc;
+use core::time::Duration;
 
-use synod_protocol::{Caller, Effects, Replicated, StateMachine};
+use synod_protocol::{Caller, Effects, Replicated, StateMachine, weight};
 
-use super::{MultiPaxos, MultiPaxosEvent, Record, Request, Response, Slot, Snapshot, Value, client::recall};
+use super::{
+    MultiPaxos, MultiPaxosEvent, Record, Request, Response, Slot, Snapshot, Timer, Value, client::recall,
+};
+
+/// The bytes of the last snapshot, and of the slots that were executed after it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Weights {
+    snapshot: usize,
+    log: usize,
+}
+
+impl Weights {
+    pub(crate) fn after<S: StateMachine>(snapshot: &Snapshot<S>) -> Weights {
+        Weights { snapshot: weight(&snapshot.image), log: 0 }
+    }
+}
 
 impl<S: StateMachine> MultiPaxos<S> {
     /// How far this server knows the values, if all slots up to `chosen` are chosen.
@@ -33,17 +49,40 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// Executes the chosen slots up to this one, in their order. Whoever's call it was is answered by the
-    /// server that put it forward, whatever it is by now: the call took effect.
+    /// The slots up to this one are chosen: executes them, or as many as one step may.
     pub(crate) fn execute(&mut self, through: Slot, out: &mut Effects<Self>) {
         if through <= self.chosen {
             return;
         }
-        let mut executed = self.chosen;
-        for (slot, vote) in self.persistent.votes.range(self.chosen.next()..=through) {
+        let is_timer_armed = self.executed < self.chosen;
+        self.chosen = through;
+        if !is_timer_armed {
+            self.execute_piece(out);
+        }
+        if self.executed < through {
+            out.note(MultiPaxosEvent::Deferred { executed: self.executed });
+        }
+    }
+
+    /// Executes the next chosen slots, in their order. Whoever's call it was is answered by the server that put it forward,
+    /// whatever it is by now: the call took effect.
+    ///
+    /// After a restart, or when a hole was filled, millions of slots may be due. A timer of zero length goes on with them, so
+    /// that the server votes and answers in between. A piece holds a whole window, so a leader never has any left over.
+    pub(crate) fn execute_piece(&mut self, out: &mut Effects<Self>) {
+        let piece = self.config.window.max(self.config.max_slots_per_message);
+        let mut executed = self.executed;
+        let through = self.chosen.min(executed.plus(piece));
+        // A snapshot may have been installed since the timer was set.
+        if through == executed {
+            return;
+        }
+        for (slot, vote) in self.persistent.votes.range(executed.next()..=through) {
             assert!(*slot == executed.next(), "Agreement: a slot is executed after the one before it");
             executed = *slot;
+            self.weights.log += weight(vote);
             let Value::Command { client, number, command } = &vote.value else { continue };
+            self.weights.log += weight(&**command);
             let (client, number) = (*client, *number);
             // A call may be chosen for many slots, by then for something else: the first time counts.
             let response = match (&**command, recall(&self.replicated, &self.schedule, client, number)) {
@@ -68,26 +107,33 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
         }
         assert!(executed == through, "Agreement: what is executed is known");
-        self.chosen = through;
+        self.executed = through;
         if self.schedule.executed(through) {
             // Others decide now: what the former ones granted says nothing of them.
             self.void_lease();
         }
-        self.take_snapshot(out);
+        if through < self.chosen {
+            out.set_timer(Timer::Execute, Duration::ZERO..Duration::ZERO);
+        } else {
+            self.take_snapshot(out);
+        }
     }
 
-    /// When enough was executed, keeps what it came to, and cuts the log behind it.
+    /// When the executed log outweighs the last snapshot, keeps what it came to, and cuts the log behind it. So the cost of
+    /// snapshots for each slot stays the same, however large the state grows.
     ///
     /// Spec: MultiPaxos!TakeSnapshot
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
         let (through, last) = (self.chosen, self.persistent.snapshot.as_ref());
-        if through < last.map_or(Slot::ZERO, |last| last.through).plus(self.config.snapshot_every) {
+        let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(self.config.snapshot_every);
+        if through < earliest || self.weights.log <= self.weights.snapshot {
             return;
         }
         let cut = through.minus(self.config.kept_behind_snapshot).max(self.persistent.cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
         let (schedule, image) = (self.schedule.clone(), self.replicated.image());
         let snapshot = Arc::new(Snapshot { through, schedule, image });
+        self.weights = Weights::after(&snapshot);
         self.persistent.write(Record::Snapshot { snapshot, cut }, out);
     }
 
@@ -103,6 +149,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.persistent.write(Record::Snapshot { snapshot: snapshot.clone(), cut: through }, out);
         self.replicated = Replicated::restore(&snapshot.image);
         self.schedule = snapshot.schedule.clone();
-        self.chosen = through;
+        self.weights = Weights::after(snapshot);
+        (self.chosen, self.executed) = (through, through);
     }
 }

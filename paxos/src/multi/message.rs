@@ -24,6 +24,10 @@ pub enum MultiPaxosMessage<S: StateMachine> {
     Nack { ballot: Ballot, promised: Ballot },
     /// To a follower that lacks what the leader's log no longer has.
     Install { ballot: Ballot, snapshot: Arc<Snapshot<S>> },
+    /// The leader is alive, though its heartbeats may wait for a disk. This message waits for none, and promises nothing.
+    Ping { ballot: Ballot },
+    /// The answer to a `Ping`, which waits for no disk either.
+    Pong { ballot: Ballot },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -73,6 +77,8 @@ impl<S: StateMachine> Message for MultiPaxosMessage<S> {
             MultiPaxosMessage::Accepted(_) => "Accepted",
             MultiPaxosMessage::Nack { .. } => "Nack",
             MultiPaxosMessage::Install { .. } => "Install",
+            MultiPaxosMessage::Ping { .. } => "Ping",
+            MultiPaxosMessage::Pong { .. } => "Pong",
         }
     }
 }

@@ -10,7 +10,8 @@ use crate::Ballot;
 
 use super::{
     Accept, Accepted, Acceptor, Config, MultiPaxosEvent, MultiPaxosMessage, Record, Request, Response,
-    RoleName, Schedule, Slot, Snapshot, View, election::Candidacy, proposer::Leadership,
+    RoleName, Schedule, Slot, Snapshot, View, election::Candidacy, learner::Weights, proposer::Leadership,
+    slow_disks::Backoff,
 };
 
 /// A server of a cluster that replicates `S`.
@@ -20,14 +21,18 @@ pub struct MultiPaxos<S: StateMachine> {
     pub(crate) config: Config,
     /// The address book: see [`Config::servers`].
     pub(crate) servers: Arc<[NodeId]>,
-    /// Who decides the slots after `chosen`.
+    /// Who decides the slots after `executed`.
     pub(crate) schedule: Schedule,
     /// Promise, votes and snapshot. Changed only by writing a record.
     pub(crate) persistent: Stable<Acceptor<S>>,
     pub(crate) role: Role<S::Command>,
-    /// All slots up to here are known to be chosen, and were executed: never one before the one before it.
+    /// All slots up to here are known to be chosen.
     pub(crate) chosen: Slot,
-    /// The state machine and the sessions, after the slots up to `chosen`.
+    /// All slots up to here were executed, in their order. Only at a follower can this lag behind `chosen`.
+    pub(crate) executed: Slot,
+    pub(crate) weights: Weights,
+    pub(crate) backoff: Backoff,
+    /// The state machine and the sessions, after the slots up to `executed`.
     pub(crate) replicated: Replicated<S>,
     /// Each client's latest call that this server put forward and has not answered, and in which ballot.
     pub(crate) waiting: BTreeMap<ClientId, (u64, Ballot)>,
@@ -65,6 +70,8 @@ pub enum Timer {
     Election,
     Heartbeat,
     CheckQuorum,
+    /// Has no length. It is armed, beside the others, while a follower has chosen slots left to execute.
+    Execute,
 }
 
 impl<S: StateMachine> Node for MultiPaxos<S> {
@@ -78,7 +85,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     type Durable = Acceptor<S>;
     type View = View;
 
-    /// Restores the snapshot, and executes once more what was known to be chosen after it.
+    /// Restores the snapshot, and begins to execute once more what was known to be chosen after it.
     ///
     /// Spec: MultiPaxos!Restart
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
@@ -86,6 +93,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         let servers: Arc<[NodeId]> = config.servers().into();
         assert!(servers.contains(&id), "{id} must be a member of its own cluster, or a spare");
         let snapshot = durable.snapshot.as_deref();
+        let through = snapshot.map_or(Slot::ZERO, |snapshot| snapshot.through);
         let mut node = MultiPaxos {
             id,
             config: config.clone(),
@@ -95,7 +103,10 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             ),
             servers,
             role: Role::Follower { leader: None },
-            chosen: snapshot.map_or(Slot::ZERO, |snapshot| snapshot.through),
+            chosen: through,
+            executed: through,
+            weights: snapshot.map_or_else(Weights::default, Weights::after),
+            backoff: Backoff::default(),
             replicated: snapshot.map_or_else(Replicated::default, |it| Replicated::restore(&it.image)),
             waiting: BTreeMap::new(),
             highest: durable.promised,
@@ -122,6 +133,8 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             MultiPaxosMessage::Install { ballot, snapshot } => {
                 self.on_install(from, *ballot, snapshot, out);
             }
+            MultiPaxosMessage::Ping { ballot } => self.on_ping(from, *ballot, out),
+            MultiPaxosMessage::Pong { ballot } => self.on_pong(from, *ballot),
         }
     }
 
@@ -131,6 +144,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             Timer::Election => self.prepare(out),
             Timer::Heartbeat => self.send_heartbeats(out),
             Timer::CheckQuorum => self.check_quorum(out),
+            Timer::Execute => self.execute_piece(out),
         }
     }
 
@@ -187,6 +201,8 @@ impl<S: StateMachine> MultiPaxosMessage<S> {
                     && missing.is_none_or(|slot| slot > Slot::ZERO)
             }
             MultiPaxosMessage::Nack { ballot, promised } => ballot.proposer == to && promised > ballot,
+            MultiPaxosMessage::Ping { ballot } => ballot.proposer == from && ballot.round > 0,
+            MultiPaxosMessage::Pong { ballot } => ballot.proposer == to,
             MultiPaxosMessage::Install { ballot, snapshot } => {
                 ballot.proposer == from && ballot.round > 0 && is_sane(snapshot)
             }
@@ -214,8 +230,9 @@ impl<S: StateMachine> MultiPaxos<S> {
     }
 
     /// All slots up to here are known to be chosen, and were executed.
+    #[expect(clippy::misnamed_getters, reason = "callers rely on the state machine having come this far")]
     pub fn chosen(&self) -> Slot {
-        self.chosen
+        self.executed
     }
 
     /// The state machine, after the slots up to [`chosen`](MultiPaxos::chosen).

@@ -14,6 +14,7 @@ use super::{
     lease::Lease,
     node::{Role, Timer},
     read::Reads,
+    slow_disks::{Backoff, Contact},
 };
 
 /// What only a leader has.
@@ -37,8 +38,7 @@ pub(crate) struct Leadership<C> {
     /// Calls that wait for a slot.
     queue: VecDeque<(Caller, Shared<Request<C>>)>,
     pub(crate) followers: BTreeMap<NodeId, Progress>,
-    /// Who answered since the last check of the quorum.
-    pub(crate) heard: BTreeSet<NodeId>,
+    pub(crate) contact: Contact,
     /// The latest broadcast.
     pub(crate) round: u64,
     pub(crate) reads: Reads<C>,
@@ -114,11 +114,12 @@ impl<S: StateMachine> MultiPaxos<S> {
             runs: VecDeque::new(),
             queue: VecDeque::new(),
             followers: self.peers().map(|peer| (peer, Progress::default())).collect(),
-            heard: BTreeSet::new(),
+            contact: Contact::default(),
             round: 0,
             reads: Reads::default(),
             lease: Lease::default(),
         });
+        self.backoff = Backoff::default();
         out.cancel_timer(Timer::Election);
         self.arm_check_quorum(out);
         // Its first word, before it has a value to propose.
@@ -219,7 +220,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if round > leadership.round || missing.is_some_and(|slot| slot > chosen) {
             return out.note(MultiPaxosEvent::IgnoredNonsense { from });
         }
-        leadership.heard.insert(from);
+        leadership.contact.accepted_by(from);
         progress.round = progress.round.max(round);
         if let Some(slots) = first.run(count as usize) {
             let covered = |run: &&mut Run| slots.contains(&run.first) && slots.contains(&run.last);

@@ -34,6 +34,8 @@ impl<S: StateMachine> fmt::Display for MultiPaxosMessage<S> {
                     (count, _) => write!(f, "voted for {count} from {first} in {ballot}"),
                 }
             }
+            MultiPaxosMessage::Ping { ballot } => write!(f, "Ping {ballot}"),
+            MultiPaxosMessage::Pong { ballot } => write!(f, "Pong {ballot}"),
             MultiPaxosMessage::Nack { promised, .. } => write!(f, "promised {promised}"),
             MultiPaxosMessage::Install { snapshot, .. } => write!(f, "snapshot of {}", snapshot.through),
         }
@@ -121,6 +123,8 @@ impl MultiPaxosEvent {
             MultiPaxosEvent::SteppedDown { ballot } => format!("gives up {ballot}"),
             MultiPaxosEvent::LostLeader { leader } => format!("forgets {leader}"),
             MultiPaxosEvent::LostQuorum { .. } => "hears no quorum".into(),
+            MultiPaxosEvent::Stalled { .. } => "has waited too long for disks".into(),
+            MultiPaxosEvent::Deferred { executed } => format!("executes the slots after {executed} later"),
             MultiPaxosEvent::Refused { ballot, .. } => format!("refuses {ballot}"),
             MultiPaxosEvent::AnsweredReads { reads, .. } => format!("answers {reads} reads"),
             MultiPaxosEvent::SawCallAgain { client, .. } => format!("knows this call of {client}"),

@@ -122,6 +122,8 @@ fn wire() -> impl Strategy<Value = Wire> {
             Wire::Accepted(Accepted { ballot, first, count, round, missing })
         }),
         1 => (ballot(), ballot()).prop_map(|(ballot, promised)| Wire::Nack { ballot, promised }),
+        1 => ballot().prop_map(|ballot| Wire::Ping { ballot }),
+        1 => ballot().prop_map(|ballot| Wire::Pong { ballot }),
         1 => (ballot(), snapshot()).prop_map(|(ballot, snapshot)| Wire::Install { ballot, snapshot }),
     ]
 }

@@ -6,6 +6,8 @@ mod paper_multi;
 mod paper_reconfiguration;
 mod paper_replicas;
 mod laws;
+mod long_logs;
+mod slow_disks;
 mod bad_input;
 mod far_slots;
 mod stage;

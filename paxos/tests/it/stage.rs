@@ -167,6 +167,7 @@ impl Words for ManySlots {
                 format!("Accepted {}: {what}{}", accepted.ballot, missing.unwrap_or_default())
             }
             MultiPaxosMessage::Nack { ballot, promised } => format!("Nack {ballot}: promised {promised}"),
+            MultiPaxosMessage::Ping { .. } | MultiPaxosMessage::Pong { .. } => message.to_string(),
             MultiPaxosMessage::Install { snapshot, .. } => {
                 format!("Install: slots up to {}", snapshot.through)
             }

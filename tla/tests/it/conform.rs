@@ -108,7 +108,7 @@ pub(crate) fn are_behaviours_under<A: Conforms>(
         for event in events {
             let action = event["action"].as_str().unwrap_or_default();
             for (field, value) in event.as_object().into_iter().flatten() {
-                if value.as_array().is_some_and(|list| !list.is_empty()) {
+                if *value == true || value.as_array().is_some_and(|list| !list.is_empty()) {
                     *seen.entry(format!("{action}.{field}")).or_default() += 1;
                 }
             }

@@ -72,12 +72,22 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
     );
 }
 
+/// Crashes undo what servers did before they sent pings and pongs, and boots leave most of the log to later steps.
+#[test]
+fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() {
+    let config = |nodes| Config { window: 2, max_slots_per_message: 2, ..MultiPaxos::config(nodes) };
+    let runs = Runs { seeds: 4, nodes: &[3], operations: 60, faults: &[Fault::Crash], actions: 1_800 };
+    let setting =
+        Setting { time: Duration::from_secs(15), set: &[("disk.sync", "100ms..200ms")], ..runs.with(config) };
+    are_behaviours_under::<MultiPaxos>(&runs, &setting, &["Choose", "Reexecute.deferred"]);
+}
+
 /// Clients ask for other acceptors. Of five servers, several configurations wait in a long window; of four, each comes
-/// soon. The log is cut every so many slots.
+/// soon, and a boot executes the whole log at once. The log is cut every so many slots.
 fn churning(runs: &Runs, snapshot_every: usize) -> Setting<impl Fn(u32) -> Config> {
     let config = move |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
-        (config.window, config.max_slots_per_message) = if nodes == 5 { (40, 2) } else { (8, 4) };
+        (config.window, config.max_slots_per_message) = if nodes == 5 { (40, 2) } else { (8, 256) };
         (config.snapshot_every, config.kept_behind_snapshot) = (snapshot_every, 0);
         config
     };

@@ -1,0 +1,115 @@
+//! Disks that take longer to sync than an election timeout lasts.
+//!
+//! 1. *Elections back off.* Phase 1 takes two syncs in a row, the candidate's and an acceptor's. So a server doubles its
+//!    election timeout with each further round of ballots that brings no leader.
+//! 2. *Signs of life wait for no record.* A heartbeat is an `Accept`: it says what is chosen, and its answer is a promise, so
+//!    both wait for the disks. A follower that has not answered one heartbeat by the next is also sent a `Ping`, and answers
+//!    with a `Pong`. These two are sent early. They only keep servers from giving each other up, and confirm no vote, read or
+//!    lease. So the spec need not know them, and a crash may undo all that their sender did.
+//! 3. *A leader whose disk hangs steps down.* Its pings would keep it in office while nothing is chosen. Only an `Accepted`
+//!    shows that the disks of leader and follower work, so pongs stand in for these answers for a limited time.
+use alloc::collections::BTreeSet;
+use core::mem;
+
+use synod_protocol::{Effects, NodeId, Quorum, StateMachine};
+
+use crate::Ballot;
+
+use super::{MultiPaxos, MultiPaxosMessage, node::Role};
+
+/// For how many election timeouts a server waits for disks at most, as a candidate and as a leader.
+const MOST_TIMEOUTS: u32 = 8;
+
+/// How many times longer than configured a server waits for a leader. 0: it has promised no new round since it heard one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Backoff(u32);
+
+impl Backoff {
+    /// Ballots of one round are rivals in one election, and count once.
+    pub(crate) fn promise(&mut self, before: Ballot, ballot: Ballot) {
+        if ballot.round > before.round {
+            self.0 = (self.0 * 2).clamp(1, MOST_TIMEOUTS);
+        }
+    }
+
+    pub(crate) fn factor(self) -> u32 {
+        self.0.max(1)
+    }
+}
+
+/// Whom a leader has heard since it last checked its quorum.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Contact {
+    /// Who sent an `Accepted` since the last check that found a quorum of these.
+    accepted: BTreeSet<NodeId>,
+    /// Who sent an `Accepted` or a `Pong` since the last check.
+    alive: BTreeSet<NodeId>,
+    /// How many checks in a row found no quorum in `accepted`.
+    stalled_checks: u32,
+    /// The broadcast that was the latest heartbeat.
+    heartbeat: u64,
+}
+
+/// What a check of the quorum found.
+pub(crate) enum Support {
+    Enough,
+    /// No quorum was heard.
+    Silent,
+    /// A quorum is alive, but its answers have been held up for too long.
+    Stalled,
+}
+
+impl Contact {
+    pub(crate) fn accepted_by(&mut self, follower: NodeId) {
+        self.accepted.insert(follower);
+        self.alive.insert(follower);
+    }
+
+    pub(crate) fn check(&mut self, leader: NodeId, quorum: &Quorum) -> Support {
+        let is_quorum =
+            |heard: &BTreeSet<NodeId>| quorum.reached(|member| member == leader || heard.contains(&member));
+        if !is_quorum(&mem::take(&mut self.alive)) {
+            return Support::Silent;
+        }
+        if is_quorum(&self.accepted) {
+            self.accepted.clear();
+            self.stalled_checks = 0;
+        } else {
+            self.stalled_checks += 1;
+        }
+        if self.stalled_checks < MOST_TIMEOUTS { Support::Enough } else { Support::Stalled }
+    }
+}
+
+impl<S: StateMachine> MultiPaxos<S> {
+    /// With each heartbeat, the leader pings the followers that have not answered the one before.
+    pub(crate) fn ping_the_late(&mut self, out: &mut Effects<Self>) {
+        let (me, ballot) = (self.id, self.promised());
+        let Role::Leader(leadership) = &mut self.role else { return };
+        // A leader that is a quorum by itself passes every check, also if its disk hangs. Its followers have to notice that.
+        if self.schedule.current().quorums.phase_2.reached(|member| member == me) {
+            return;
+        }
+        let before = mem::replace(&mut leadership.contact.heartbeat, leadership.round);
+        for (&peer, _) in leadership.followers.iter().filter(|(_, progress)| progress.round < before) {
+            out.send_early(peer, MultiPaxosMessage::Ping { ballot });
+        }
+    }
+
+    /// A ping of an overruled ballot gets no answer: the heartbeat that was sent with it will be refused.
+    pub(crate) fn on_ping(&mut self, from: NodeId, ballot: Ballot, out: &mut Effects<Self>) {
+        self.highest = self.highest.max(ballot);
+        if ballot >= self.promised() {
+            self.follow(Some(from), out);
+            out.send_early(from, MultiPaxosMessage::Pong { ballot });
+        }
+    }
+
+    pub(crate) fn on_pong(&mut self, from: NodeId, ballot: Ballot) {
+        if ballot == self.promised()
+            && let Role::Leader(leadership) = &mut self.role
+        {
+            leadership.contact.alive.insert(from);
+        }
+    }
+}

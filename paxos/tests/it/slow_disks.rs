@@ -1,0 +1,51 @@
+//! Elections that back off, and what pings do and do not stand for.
+use synod_paxos::multi::{MultiPaxosEvent, Timer};
+use synod_protocol::Effect;
+
+use crate::servers::{Replicas, b, campaign, elect, executed, get, led, put, replicas, settle};
+
+/// n1 begins a ballot that nobody hears of. Returns how many milliseconds it waits at least.
+fn fails(replicas: &mut Replicas) -> Option<u128> {
+    campaign(replicas, 1);
+    replicas.drop_if(|_| true);
+    replicas.told.last()?.effects.iter().find_map(|effect| match effect {
+        Effect::SetTimer(Timer::Election, after) => Some(after.start.as_millis()),
+        _ => None,
+    })
+}
+
+#[test]
+fn the_election_timeout_doubles_up_to_a_limit_until_a_leader_is_heard() {
+    let mut replicas = replicas(3);
+    assert_eq!([(); 5].map(|()| fails(&mut replicas)), [150, 300, 600, 1_200, 1_200].map(Some));
+    elect(&mut replicas, 2);
+    settle(&mut replicas, 2);
+    assert_eq!(fails(&mut replicas), Some(150));
+}
+
+#[test]
+fn only_a_follower_that_is_late_is_pinged() {
+    let mut replicas = led(3);
+    replicas.slow_disk(3);
+    settle(&mut replicas, 1);
+    replicas.fire(1, Timer::Heartbeat);
+    assert_eq!(replicas.kinds_on_the_way(), [(1, 2, "Accept"), (1, 3, "Accept"), (1, 3, "Ping")]);
+}
+
+#[test]
+fn pongs_keep_a_leader_in_office_for_a_while_and_confirm_nothing() {
+    let mut replicas = led(3);
+    replicas.slow_disk(2);
+    replicas.slow_disk(3);
+    replicas.call(1, 1, 1, put(1, 1));
+    replicas.call(1, 2, 1, get(1));
+    for _ in 0..8 {
+        replicas.fire(1, Timer::CheckQuorum);
+        settle(&mut replicas, 1);
+    }
+    assert!(replicas.node(1).is_leader() && replicas.answers.is_empty());
+    assert_eq!(executed(&replicas), [0, 0, 0]);
+    replicas.fire(1, Timer::CheckQuorum);
+    assert!(replicas.events().contains(&(1, MultiPaxosEvent::Stalled { ballot: b(1, 1) })));
+    assert!(!replicas.node(1).is_leader());
+}
