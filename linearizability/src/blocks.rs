@@ -24,8 +24,12 @@ use self::{
     versions::Versions,
 };
 use crate::{
-    History, check::search, fast::Operations, function::Function, objects::Object, search::Outcome,
-    turns::AnySearch,
+    History,
+    check::search,
+    fast::Operations,
+    function::Function,
+    objects::Object,
+    search::{Outcome, turns::AnySearch},
 };
 
 /// Why there is no order of blocks to look for.

@@ -10,11 +10,13 @@ use crate::{
     consistency::{CustomOp, search_in_time},
     hash::FastMap,
     objects::{Task, merged},
-    search::{Outcome, Sequence},
+    search::{
+        Outcome, Sequence,
+        transitions::Transitions,
+        turns::{self, AnySearch, Cases, Decision, Progress},
+        window::Interval,
+    },
     ties::{self, Clock, Span, Tied},
-    transitions::Transitions,
-    turns::{self, AnySearch, Cases, Decision, Progress},
-    window::Interval,
 };
 
 /// One operation of one client on an object that a [`Model`] describes.

@@ -13,6 +13,7 @@
 //!
 //! Each cut is checked: the rest must still have no linearization. All checks together take a bounded number of steps, and
 //! end when the time is over that the whole check was given: a violation is one, explained or not.
+pub(crate) mod first;
 pub(crate) mod found;
 mod set;
 
@@ -29,9 +30,11 @@ use crate::{
     history::{Answer, Packed},
     model::AnyObject,
     objects::{Object, Task},
-    search::{Outcome, Sequence},
+    search::{
+        Outcome, Sequence,
+        window::{Event, Window},
+    },
     symbol::Symbol,
-    window::{Event, Window},
 };
 
 /// The violation that a refutation of this object shows. `wrong` is the answer without which there would be none, if that is known.

@@ -1,6 +1,8 @@
 //! One history for each object: a history is linearizable if and only if its restriction to each object is
 //! (locality, Herlihy & Wing 1990 §3.1).
-use crate::{History, Op, Output, Value, hash::FastMap, history::Class, symbol::Symbol, window::Interval};
+use crate::{
+    History, Op, Output, Value, hash::FastMap, history::Class, search::window::Interval, symbol::Symbol,
+};
 
 /// The operations on one object that can matter.
 #[derive(Clone, Debug)]

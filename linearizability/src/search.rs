@@ -20,7 +20,18 @@
 //! this way is valid. If there is none, the search lets each of them take place any number of times: a history that has no
 //! linearization even then has none at all. Only a history that neither of the two decides is searched with nothing left out. If few
 //! operations have no answer, nothing is left out from the start.
-use crate::{
+pub(crate) mod window;
+pub(crate) mod mask;
+pub(crate) mod transitions;
+pub(crate) mod seen;
+pub(crate) mod unanswered;
+pub(crate) mod stages;
+pub(crate) mod turns;
+pub(crate) mod later;
+#[cfg(test)]
+mod traps;
+
+use self::{
     mask::Mask,
     seen::{Memory, Seen},
     stages::Stage,
@@ -30,7 +41,7 @@ use crate::{
     window::{Event, Window},
 };
 
-pub(crate) use crate::stages::Sequence;
+pub(crate) use self::stages::Sequence;
 
 /// How a run of the search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

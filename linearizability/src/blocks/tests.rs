@@ -8,8 +8,7 @@ use crate::{
     generate::{Random, Workload, unique_operations},
     model::KeyValue,
     objects::{self, Object, Task},
-    search::Outcome,
-    turns::AnySearch,
+    search::{Outcome, turns::AnySearch},
     verify::verify_as_timed,
 };
 

@@ -9,7 +9,7 @@ use super::{
     model::{Change, Finds, OTHER, START},
     versions::{INITIAL, NONE},
 };
-use crate::{fast::Operations, hash::FastMap, window::Interval};
+use crate::{fast::Operations, hash::FastMap, search::window::Interval};
 
 /// The latest moment that a timeline has room for, since it counts moments in halves.
 const LAST: u64 = 1 << 62;

@@ -15,7 +15,9 @@ use super::{
     order::Time,
     saturate::{Known, saturate},
 };
-use crate::{History, Options, Why, check, hash::FastMap, objects, ties::Span, transitions::Transitions};
+use crate::{
+    History, Options, Why, check, hash::FastMap, objects, search::transitions::Transitions, ties::Span,
+};
 
 mod cut;
 mod layout;

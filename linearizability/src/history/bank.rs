@@ -3,7 +3,8 @@ use std::collections::BTreeSet;
 
 use super::{HistoryBuilder, Start};
 use crate::{
-    HistoryError, Op, Operation, Output, Return, Value, format::accounts::numbered, format::edn::brief,
+    HistoryError, Op, Operation, Output, Return, Value,
+    format::{accounts::numbered, edn::brief},
 };
 
 /// The number of reads that are asked what the accounts started with.

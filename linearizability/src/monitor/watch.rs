@@ -10,9 +10,11 @@ use crate::{
     hash::FastMap,
     model::{AnyObject, Object},
     objects,
-    search::{Outcome, Sequence},
-    turns::AnySearch,
-    window::{Event, Interval, Window},
+    search::{
+        Outcome, Sequence,
+        turns::AnySearch,
+        window::{Event, Interval, Window},
+    },
 };
 
 /// An operation in the window: its place in the order is not settled yet.

@@ -9,7 +9,7 @@
 use super::layout::{Call, Layout, NONE, Part};
 use crate::{
     hash::FastSet,
-    transitions::{More, Transitions},
+    search::transitions::{More, Transitions},
 };
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,10 +5,10 @@ use crate::{
     generate::{Random, Workload, operations},
     model::KeyValue,
     objects,
-    search::{Eager, Outcome, Representative, Search, Sequence},
-    transitions::Transitions,
-    turns::AnySearch,
-    window::Window,
+    search::{
+        Eager, Outcome, Representative, Search, Sequence, transitions::Transitions, turns::AnySearch,
+        window::Window,
+    },
 };
 
 fn outcome(history: &History, sequence: Sequence, eager: Eager, representative: Representative) -> Outcome {

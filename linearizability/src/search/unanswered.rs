@@ -1,6 +1,6 @@
 //! Which operations without an answer are left to take place, at one point of a search.
 
-/// Counts by kind: see [`Kinds`](crate::window::Kinds).
+/// Counts by kind: see [`Kinds`](super::window::Kinds).
 #[derive(Clone, Debug)]
 pub(crate) struct Unanswered {
     /// How many of each kind were called so far, and how many took place.

@@ -1,5 +1,5 @@
 //! A search that is set up when its first turn comes: the one before it decides most objects.
-use crate::{search::Outcome, turns::AnySearch};
+use crate::search::{Outcome, turns::AnySearch};
 
 pub(crate) enum Later<'a> {
     Waiting(Option<Begin<'a>>),

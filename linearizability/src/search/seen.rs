@@ -3,9 +3,7 @@ use std::collections::hash_map::Entry;
 
 use crate::{
     hash::{FastMap, FastSet},
-    mask::Mask,
-    unanswered::Unanswered,
-    window::Kinds,
+    search::{mask::Mask, unanswered::Unanswered, window::Kinds},
 };
 
 /// Where a search stands: the next event, the state, and the open operations that are linearized.

@@ -1,5 +1,5 @@
 //! In which sequence a search tries things, and what it leaves out at first.
-use crate::seen::Memory;
+use crate::search::seen::Memory;
 
 /// Which candidate is tried first. No sequence is best for all histories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
