@@ -25,11 +25,10 @@ use self::{
 };
 use crate::{
     History,
-    check::search,
     fast::Operations,
     function::Function,
     objects::Object,
-    search::{Outcome, turns::AnySearch},
+    search::{Outcome, Sequence, start::Problem, transitions::Transitions, turns::AnySearch},
 };
 
 /// Why there is no order of blocks to look for.
@@ -130,7 +129,8 @@ impl<'a> Blocks<'a> {
     }
 
     fn search(&self) -> Box<dyn AnySearch + 'a> {
-        search(&Key, &self.timeline.intervals, self.timeline.classes.clone())
+        let transitions = Transitions::new(&Key, self.timeline.classes.clone());
+        Problem::new(&self.timeline.intervals, transitions).search(Sequence::EarliestReturn)
     }
 
     fn members_of(&self, block: u32) -> &[u32] {

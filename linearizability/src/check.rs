@@ -2,7 +2,7 @@
 use std::time::Instant;
 
 use crate::{
-    History, Model, Options, Verdict,
+    History, Options, Verdict,
     blocks::{self, Begun},
     constant,
     explain::{first, prefix_before, unexplained},
@@ -11,14 +11,11 @@ use crate::{
     hash::FastSet,
     history::{Answer, Class, Packed},
     model::AnyObject,
-    objects::{self, Object, Task},
+    objects::{self, Object},
     search::{
-        Search, Sequence,
-        later::Later,
-        stages::are_few,
-        transitions::Transitions,
+        Sequence,
+        start::{Problem, searches},
         turns::{self, AnySearch, Cases, Decision, Progress},
-        window::{Interval, Window},
     },
     ties,
 };
@@ -126,11 +123,12 @@ impl<'a> Objects<'a> {
         called.filter(may_matter).map(|(local, _)| local).collect()
     }
 
+    fn problem(&self, object: usize) -> Problem<'_> {
+        self.objects[object].task(self.history).problem(&self.model)
+    }
+
     fn begin_search(&'a self, object: usize) -> Progress<'a, Refutation> {
-        let plain = move || {
-            let Task { intervals, classes } = self.objects[object].task(self.history);
-            search(&self.model, &intervals, classes)
-        };
+        let plain = move || self.problem(object).search(Sequence::EarliestReturn);
         if self.history.data_type().is_register() {
             match blocks::begin(self.history, &self.objects[object], Box::new(plain)) {
                 Some(Begun::Searching(search)) => return Progress::Searching(vec![search]),
@@ -138,7 +136,7 @@ impl<'a> Objects<'a> {
                 None => {}
             }
         }
-        Progress::Searching(searches(&self.model, move || self.objects[object].task(self.history)))
+        Progress::Searching(searches(move || self.problem(object)))
     }
 }
 
@@ -166,8 +164,7 @@ impl<'a> Cases<'a> for Objects<'a> {
     }
 
     fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
-        let Task { intervals, classes } = self.objects[object].task(self.history);
-        search_in(Sequence::EarliestCall, &self.model, &intervals, classes)
+        self.problem(object).search(Sequence::EarliestCall)
     }
 
     fn refuted(&self, object: usize, search: &dyn AnySearch) -> Refutation {
@@ -176,81 +173,5 @@ impl<'a> Cases<'a> for Objects<'a> {
             return Refutation { core, stuck, states: search.states_when_stuck() };
         }
         Refutation { core: self.called_by(object, stuck), stuck, states: search.states_when_stuck() }
-    }
-}
-
-/// The searches to begin with. If every operation has an answer, there is only one. Otherwise there are two: with many unanswered
-/// operations, the search by earliest call finds most orders, and the one by earliest return most contradictions; with few, the latter
-/// finds both.
-pub(crate) fn searches<'a, M>(
-    model: &'a M,
-    task: impl Fn() -> Task<M::Op, M::Output> + Send + 'a,
-) -> Vec<Box<dyn AnySearch + 'a>>
-where
-    M: Model + Sync,
-    M::Op: Send,
-    M::Output: Send,
-    M::State: Send,
-{
-    let begin = move |sequence, Task { intervals, classes }| search_in(sequence, model, &intervals, classes);
-    let first = task();
-    let (first_sequence, second_sequence) =
-        match first.intervals.iter().filter(|interval| interval.returned.is_none()).count() {
-            0 => return vec![begin(Sequence::EarliestReturn, first)],
-            count if are_few(count) => (Sequence::EarliestReturn, Sequence::EarliestCall),
-            _ => (Sequence::EarliestCall, Sequence::EarliestReturn),
-        };
-    let second = Later::new(move || begin(second_sequence, task()));
-    vec![begin(first_sequence, first), Box::new(second)]
-}
-
-/// The search that is tried first.
-pub(crate) fn search<'a, M>(
-    model: &'a M,
-    intervals: &[Interval],
-    classes: Vec<(M::Op, Option<M::Output>)>,
-) -> Box<dyn AnySearch + 'a>
-where
-    M: Model + Sync,
-    M::Op: Send,
-    M::Output: Send,
-    M::State: Send,
-{
-    search_in(Sequence::EarliestReturn, model, intervals, classes)
-}
-
-/// A search that tries candidates in this sequence.
-pub(crate) fn search_in<'a, M>(
-    sequence: Sequence,
-    model: &'a M,
-    intervals: &[Interval],
-    classes: Vec<(M::Op, Option<M::Output>)>,
-) -> Box<dyn AnySearch + 'a>
-where
-    M: Model + Sync,
-    M::Op: Send,
-    M::Output: Send,
-    M::State: Send,
-{
-    search_over(Window::new(intervals), sequence, model, classes)
-}
-
-/// A search with a mask that is wide enough.
-pub(crate) fn search_over<'a, M>(
-    window: Window,
-    sequence: Sequence,
-    model: &'a M,
-    classes: Vec<(M::Op, Option<M::Output>)>,
-) -> Box<dyn AnySearch + 'a>
-where
-    M: Model + Sync,
-    M::Op: Send,
-    M::Output: Send,
-    M::State: Send,
-{
-    let transitions = Transitions::new(model, classes);
-    match window.slot_count {
-        0..=64 => Box::new(Search::<u64>::new(window, transitions, sequence)),
-        _ => Box::new(Search::<Box<[u64]>>::new(window, transitions, sequence)),
     }
 }

@@ -6,12 +6,13 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
     HistoryError, Model, Options, OrderError, Verdict, Violation, Why,
-    check::{Refutation, search, search_in, searches},
+    check::Refutation,
     consistency::{CustomOp, search_in_time},
     hash::FastMap,
-    objects::{Task, merged},
+    objects::merged,
     search::{
         Outcome, Sequence,
+        start::{Problem, searches},
         transitions::Transitions,
         turns::{self, AnySearch, Cases, Decision, Progress},
         window::Interval,
@@ -276,6 +277,11 @@ where
     M::Output: Send,
     M::State: Send,
 {
+    fn problem(&self, operations: &[u32]) -> Problem<'a> {
+        let (intervals, classes) = self.task(operations);
+        Problem::new(&intervals, Transitions::new(self.model, classes))
+    }
+
     /// The violation that a refutation shows, without the reads that it does not need. Reads can be removed one by one, because they
     /// change nothing for the others.
     fn violation(&self, object: usize, refutation: Refutation, options: &Options) -> Violation {
@@ -353,8 +359,7 @@ where
 
     /// The operation that no order of these can get past, and the states there; `None` if they have an order, or the search takes too long.
     fn refute(&self, operations: &[u32]) -> Option<(u32, Vec<String>)> {
-        let (intervals, classes) = self.task(operations);
-        let mut search = search(self.model, &intervals, classes);
+        let mut search = self.problem(operations).search(Sequence::EarliestReturn);
         let is_refuted = search.run(STEPS) == Outcome::Exhausted;
         let stuck = search.stuck().filter(|_| is_refuted)?;
         Some((operations[stuck as usize], search.states_when_stuck()))
@@ -383,15 +388,11 @@ where
     }
 
     fn begin(&'a self, object: usize) -> Progress<'a, Refutation> {
-        Progress::Searching(searches(self.model, move || {
-            let (intervals, classes) = self.task(&self.objects[object]);
-            Task { intervals, classes }
-        }))
+        Progress::Searching(searches(move || self.problem(&self.objects[object])))
     }
 
     fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
-        let (intervals, classes) = self.task(&self.objects[object]);
-        search_in(Sequence::EarliestCall, self.model, &intervals, classes)
+        self.problem(&self.objects[object]).search(Sequence::EarliestCall)
     }
 
     fn refuted(&self, object: usize, search: &dyn AnySearch) -> Refutation {

@@ -24,7 +24,7 @@ use std::{
 
 use crate::{
     DataType, History, Op, Output, Violation,
-    check::{Refutation, search_in},
+    check::Refutation,
     fast::{self, Shortcut},
     function::Function,
     history::{Answer, Packed},
@@ -484,7 +484,7 @@ enum Attempted {
 fn attempt(model: &AnyObject, task: Task<Op, Output>, steps: u64) -> (Attempted, u64) {
     // Of a few operations it is worth while to know exactly where they get stuck.
     let sequence = if task.intervals.len() <= 64 { Sequence::Exhaustive } else { Sequence::EarliestReturn };
-    let mut search = search_in(sequence, model, &task.intervals, task.classes);
+    let mut search = task.problem(model).search(sequence);
     let attempted = match search.run(steps) {
         Outcome::Found => Attempted::Order(search.order()),
         Outcome::Exhausted => {

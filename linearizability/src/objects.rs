@@ -1,7 +1,12 @@
 //! One history for each object: a history is linearizable if and only if its restriction to each object is
 //! (locality, Herlihy & Wing 1990 §3.1).
 use crate::{
-    History, Op, Output, Value, hash::FastMap, history::Class, search::window::Interval, symbol::Symbol,
+    History, Op, Output, Value,
+    hash::FastMap,
+    history::Class,
+    model::AnyObject,
+    search::{start::Problem, transitions::Transitions, window::Interval},
+    symbol::Symbol,
 };
 
 /// The operations on one object that can matter.
@@ -82,6 +87,12 @@ pub(crate) fn merged<T: AsRef<[u32]>>(
 pub(crate) struct Task<Op, Output> {
     pub(crate) intervals: Vec<Interval>,
     pub(crate) classes: Vec<(Op, Option<Output>)>,
+}
+
+impl Task<Op, Output> {
+    pub(crate) fn problem(self, model: &AnyObject) -> Problem<'_> {
+        Problem::new(&self.intervals, Transitions::new(model, self.classes))
+    }
 }
 
 impl Object {

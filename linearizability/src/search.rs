@@ -26,6 +26,7 @@ pub(crate) mod transitions;
 pub(crate) mod seen;
 pub(crate) mod unanswered;
 pub(crate) mod stages;
+pub(crate) mod start;
 pub(crate) mod turns;
 pub(crate) mod later;
 #[cfg(test)]
@@ -34,7 +35,7 @@ mod traps;
 use self::{
     mask::Mask,
     seen::{Memory, Seen},
-    stages::Stage,
+    stages::{Stage, Stages},
     transitions::{More, Transitions},
     turns::AnySearch,
     unanswered::Unanswered,
@@ -72,48 +73,68 @@ pub(crate) enum Representative {
     EarliestCall,
 }
 
+/// A depth-first search for a linearization of one object. It branches in [`AnySearch::run`].
 pub(crate) struct Search<'a, K> {
     window: Window,
     transitions: Transitions<'a>,
-    pub(crate) eager: Eager,
-    pub(crate) representative: Representative,
-    sequence: Sequence,
-    stage: Stage,
-    /// The stages that are left.
-    stages: &'static [Stage],
-    /// Whether this stage has left out something that may lead to an order.
-    is_held_back: bool,
-    /// This stage is given up when there are more states.
-    most_states: usize,
-    /// The next event; all before it are taken in.
-    event: usize,
-    state: u32,
-    linearized: K,
+    rules: Rules,
+    stages: Stages,
+    at: Position<K>,
+    open: Open<K>,
     unanswered: Unanswered,
-    /// How many operations without an answer were linearized since the last one that has one.
-    in_a_row: u32,
-    /// The operations that are called and not returned, and who holds which slot.
-    open: K,
-    holder: Vec<u32>,
     seen: Seen<K>,
     frames: Vec<Frame<K>>,
     /// The operations linearized, in order.
     order: Vec<u32>,
-    /// The operations to try, of all frames, one after the other.
-    candidates: Vec<u32>,
-    /// For each class the last configuration in which it was offered.
-    offered: Vec<u64>,
-    configurations: u64,
+    candidates: Candidates,
     steps: u64,
     furthest: Furthest,
 }
 
-/// A configuration on the current path, as it is left to try its candidates.
-struct Frame<K> {
+/// Which operations a search tries, and in which sequence.
+struct Rules {
+    eager: Eager,
+    representative: Representative,
+    sequence: Sequence,
+}
+
+/// The part of a configuration that a frame saves, because backtracking cannot recompute it.
+#[derive(Clone)]
+struct Position<K> {
+    /// The next event; all before it are taken in.
     event: usize,
     state: u32,
+    /// The slots of the open operations that are linearized.
     linearized: K,
+    /// How many operations without an answer were linearized since the last one that has one.
     in_a_row: u32,
+}
+
+impl<K: Mask> Position<K> {
+    fn start(slots: usize) -> Self {
+        Position { event: 0, state: Transitions::INITIAL, linearized: K::empty(slots), in_a_row: 0 }
+    }
+}
+
+/// The operations that were called and have not returned.
+struct Open<K> {
+    slots: K,
+    /// The operation in each slot.
+    holder: Vec<u32>,
+}
+
+/// The operations that are still to be tried.
+struct Candidates {
+    /// The candidates of all frames, one frame after the other.
+    list: Vec<u32>,
+    /// For each class the last configuration in which it was offered.
+    offered: Vec<u64>,
+    configurations: u64,
+}
+
+/// A configuration on the current path, as it is left to try its candidates.
+struct Frame<K> {
+    at: Position<K>,
     order: usize,
     /// Its part of the candidates begins here, and this one is next, with this branch of its step.
     first: usize,
@@ -132,28 +153,21 @@ pub(crate) struct Furthest {
 
 impl<'a, K: Mask> Search<'a, K> {
     pub(crate) fn new(window: Window, transitions: Transitions<'a>, sequence: Sequence) -> Self {
-        let empty = K::empty(window.slot_count);
+        let slots = window.slot_count;
         Search {
-            eager: Eager::Reads,
-            representative: Representative::EarliestReturn,
-            sequence,
-            stage: Stage::Everything,
-            stages: sequence.stages(window.kinds.operations()),
-            is_held_back: true,
-            most_states: usize::MAX,
-            event: 0,
-            state: Transitions::INITIAL,
-            linearized: empty.clone(),
+            rules: Rules { eager: Eager::Reads, representative: Representative::EarliestReturn, sequence },
+            stages: Stages::new(sequence, window.kinds.operations()),
+            at: Position::start(slots),
+            open: Open { slots: K::empty(slots), holder: vec![0; slots] },
             unanswered: Unanswered::new(0, false),
-            in_a_row: 0,
-            open: empty,
-            holder: vec![0; window.slot_count],
             seen: Seen::new(0, 0, Memory::Alike),
             frames: Vec::new(),
             order: Vec::new(),
-            candidates: Vec::new(),
-            offered: vec![0; transitions.classes()],
-            configurations: 0,
+            candidates: Candidates {
+                list: Vec::new(),
+                offered: vec![0; transitions.classes()],
+                configurations: 0,
+            },
             steps: 0,
             furthest: Furthest::default(),
             window,
@@ -163,19 +177,10 @@ impl<'a, K: Mask> Search<'a, K> {
 
     /// Begins with the next stage, if the last one left anything out.
     fn begin(&mut self) -> bool {
-        let Some((&stage, rest)) = self.stages.split_first().filter(|_| self.is_held_back) else {
-            return false;
-        };
+        let Some(stage) = self.stages.advance(self.transitions.states()) else { return false };
         let kinds = &self.window.kinds;
-        (self.stage, self.stages, self.is_held_back) = (stage, rest, false);
-        self.most_states = match stage {
-            Stage::Unlimited => 2 * self.transitions.states() + 1_000,
-            _ => usize::MAX,
-        };
         let (slots, events) = (self.window.slot_count, self.window.events.len());
-        let empty = K::empty(slots);
-        (self.event, self.state, self.in_a_row) = (0, Transitions::INITIAL, 0);
-        (self.linearized, self.open) = (empty.clone(), empty);
+        (self.at, self.open.slots) = (Position::start(slots), K::empty(slots));
         self.unanswered = Unanswered::new(kinds.count(), stage == Stage::Unlimited);
         let memory = match (stage.memory(), kinds.operations()) {
             (_, 0) => Memory::Alike,
@@ -192,8 +197,8 @@ impl<'a, K: Mask> Search<'a, K> {
     /// Leaves the rest of this stage out.
     fn give_up_stage(&mut self) {
         self.frames.clear();
-        self.candidates.clear();
-        self.is_held_back = true;
+        self.candidates.list.clear();
+        self.stages.is_held_back = true;
     }
 
     /// Settles a new configuration and lists what to try in it; true when everything is linearized. A
@@ -201,8 +206,8 @@ impl<'a, K: Mask> Search<'a, K> {
     fn enter(&mut self) -> bool {
         loop {
             self.advance();
-            if self.event == self.window.events.len() {
-                let is_order = self.stage != Stage::Unlimited || self.has_each_once();
+            if self.at.event == self.window.events.len() {
+                let is_order = self.stages.current != Stage::Unlimited || self.has_each_once();
                 if !is_order {
                     self.give_up_stage();
                 }
@@ -212,19 +217,16 @@ impl<'a, K: Mask> Search<'a, K> {
                 break;
             }
         }
-        self.furthest.reached(self.event, self.state);
-        let first = self.candidates.len();
+        self.furthest.reached(self.at.event, self.at.state);
+        let first = self.candidates.list.len();
         let is_new = self.is_new();
         let mut is_incomplete = false;
         if is_new {
             self.list_candidates();
-            is_incomplete = self.sequence != Sequence::EarliestCall && self.may_take_unanswered();
+            is_incomplete = self.rules.sequence != Sequence::EarliestCall && self.may_take_unanswered();
         }
         self.frames.push(Frame {
-            event: self.event,
-            state: self.state,
-            linearized: self.linearized.clone(),
-            in_a_row: self.in_a_row,
+            at: self.at.clone(),
             order: self.order.len(),
             first,
             next: first,
@@ -243,20 +245,21 @@ impl<'a, K: Mask> Search<'a, K> {
     /// Whether the current configuration was not entered before.
     fn is_new(&mut self) -> bool {
         // Less is possible where no further operation without an answer may follow, so that is another configuration.
-        let is_last_in_row = matches!(self.stage, Stage::InARow(most) if self.in_a_row >= most);
-        let state = self.state << 1 | u32::from(is_last_in_row);
-        let configuration = (self.event as u32, state, self.linearized.clone());
+        let is_last_in_row = matches!(self.stages.current, Stage::InARow(most) if self.at.in_a_row >= most);
+        let state = self.at.state << 1 | u32::from(is_last_in_row);
+        let configuration = (self.at.event as u32, state, self.at.linearized.clone());
         self.seen.insert(configuration, &self.unanswered, &self.window.kinds)
     }
 
     /// Whether an operation without an answer may be next. Notes what this stage does not try.
     fn may_take_unanswered(&mut self) -> bool {
-        let is_allowed = match self.stage {
+        let is_allowed = match self.stages.current {
             Stage::InARow(most) => {
                 let is_any_left = self.unanswered.is_any_left();
                 // Another way here may have used up fewer of them and lead to an order, but this stage does not try it.
-                self.is_held_back |= self.unanswered.is_any_used_up() || is_any_left && self.in_a_row >= most;
-                self.in_a_row < most
+                self.stages.is_held_back |=
+                    self.unanswered.is_any_used_up() || is_any_left && self.at.in_a_row >= most;
+                self.at.in_a_row < most
             }
             _ => true,
         };
@@ -266,50 +269,50 @@ impl<'a, K: Mask> Search<'a, K> {
     /// Gives up the last configuration.
     fn leave(&mut self) {
         let frame = self.frames.pop().expect("the caller looked at it");
-        self.candidates.truncate(frame.first);
+        self.candidates.list.truncate(frame.first);
     }
 
     /// Makes the last frame's configuration the current one again.
     fn return_to_last(&mut self) {
         let frame = self.frames.last().expect("the caller looked at it");
-        let target = frame.event;
-        self.linearized.clone_from(&frame.linearized);
-        self.state = frame.state;
-        self.in_a_row = frame.in_a_row;
+        let target = frame.at.event;
+        self.at.linearized.clone_from(&frame.at.linearized);
+        self.at.state = frame.at.state;
+        self.at.in_a_row = frame.at.in_a_row;
         for &operation in &self.order[frame.order..] {
             if self.window.is_unanswered(operation) {
                 self.unanswered.put_back(self.window.slots[operation as usize]);
             }
         }
         self.order.truncate(frame.order);
-        while self.event > target {
-            self.event -= 1;
-            match self.window.events[self.event] {
+        while self.at.event > target {
+            self.at.event -= 1;
+            match self.window.events[self.at.event] {
                 Event::Call(operation) if self.window.is_unanswered(operation) => {
                     self.unanswered.take_back_call(self.window.slots[operation as usize]);
                 }
-                Event::Call(operation) => self.open.remove(self.window.slots[operation as usize]),
+                Event::Call(operation) => self.open.slots.remove(self.window.slots[operation as usize]),
                 Event::Return(operation) => self.put(operation),
             }
         }
     }
 
     fn linearize(&mut self, operation: u32, state: u32) {
-        self.state = state;
+        self.at.state = state;
         let slot = self.window.slots[operation as usize];
         if self.window.is_unanswered(operation) {
             self.unanswered.take(slot);
-            self.in_a_row = self.in_a_row.saturating_add(1);
+            self.at.in_a_row = self.at.in_a_row.saturating_add(1);
         } else {
-            self.linearized.insert(slot);
-            self.in_a_row = 0;
+            self.at.linearized.insert(slot);
+            self.at.in_a_row = 0;
         }
         self.order.push(operation);
     }
 
     /// Takes in events up to the first return of an operation that is not linearized.
     fn advance(&mut self) {
-        while let Some(&event) = self.window.events.get(self.event) {
+        while let Some(&event) = self.window.events.get(self.at.event) {
             match event {
                 Event::Call(operation) if self.window.is_unanswered(operation) => {
                     self.unanswered.call(self.window.slots[operation as usize]);
@@ -317,58 +320,59 @@ impl<'a, K: Mask> Search<'a, K> {
                 Event::Call(operation) => self.put(operation),
                 Event::Return(operation) => {
                     let slot = self.window.slots[operation as usize];
-                    if !self.linearized.contains(slot) {
+                    if !self.at.linearized.contains(slot) {
                         return;
                     }
-                    self.linearized.remove(slot);
-                    self.open.remove(slot);
+                    self.at.linearized.remove(slot);
+                    self.open.slots.remove(slot);
                 }
             }
-            self.event += 1;
+            self.at.event += 1;
         }
     }
 
     fn put(&mut self, operation: u32) {
         let slot = self.window.slots[operation as usize];
-        self.open.insert(slot);
-        self.holder[slot as usize] = operation;
+        self.open.slots.insert(slot);
+        self.open.holder[slot as usize] = operation;
     }
 
     /// Reduction 1; true when the blocking return may have moved.
     fn linearize_eagerly(&mut self) -> bool {
         let before = self.order.len();
-        let linearized = self.linearized.clone();
-        let Search { open, holder, window, transitions, order, steps, eager, state, .. } = self;
+        let linearized = self.at.linearized.clone();
+        let Search { open, window, transitions, order, steps, rules, at, .. } = self;
         let mut done = linearized.clone();
-        open.for_each_not_in(&linearized, |slot| {
-            let operation = holder[slot as usize];
+        open.slots.for_each_not_in(&linearized, |slot| {
+            let operation = open.holder[slot as usize];
             let class = window.classes[operation as usize];
-            if may_go_at_once(*eager, transitions, *state, class, steps) {
+            if may_go_at_once(rules.eager, transitions, at.state, class, steps) {
                 done.insert(slot);
                 order.push(operation);
             }
         });
-        self.linearized = done;
+        self.at.linearized = done;
         let is_any = self.order.len() > before;
         if is_any {
-            self.in_a_row = 0;
+            self.at.in_a_row = 0;
         }
         is_any
     }
 
     /// Reduction 2: one open operation of each class, the one with the earliest return.
     fn list_candidates(&mut self) {
-        self.configurations += 1;
-        let first = self.candidates.len();
-        let Search { open, holder, window, transitions, linearized, candidates, .. } = self;
-        open.for_each_not_in(linearized, |slot| {
-            let operation = holder[slot as usize];
+        self.candidates.configurations += 1;
+        let first = self.candidates.list.len();
+        let Search { open, window, transitions, at, candidates: Candidates { list: candidates, .. }, .. } =
+            self;
+        open.slots.for_each_not_in(&at.linearized, |slot| {
+            let operation = open.holder[slot as usize];
             if !transitions.is_read_only(window.classes[operation as usize]) {
                 candidates.push(operation);
             }
         });
         let deadline = |operation: &u32| self.window.deadlines[*operation as usize];
-        match self.representative {
+        match self.rules.representative {
             Representative::EarliestReturn => candidates[first..].sort_unstable_by_key(deadline),
             #[cfg(test)]
             Representative::EarliestCall => candidates[first..].sort_unstable(),
@@ -376,39 +380,43 @@ impl<'a, K: Mask> Search<'a, K> {
         let mut kept = first;
         for place in first..candidates.len() {
             let class = self.window.classes[candidates[place] as usize] as usize;
-            if std::mem::replace(&mut self.offered[class], self.configurations) != self.configurations {
+            if std::mem::replace(&mut self.candidates.offered[class], self.candidates.configurations)
+                != self.candidates.configurations
+            {
                 candidates[kept] = candidates[place];
                 kept += 1;
             }
         }
         candidates.truncate(kept);
-        if self.sequence == Sequence::EarliestCall {
+        if self.rules.sequence == Sequence::EarliestCall {
             if self.may_take_unanswered() {
                 self.list_unanswered();
             }
-            self.candidates[first..].sort_unstable();
+            self.candidates.list[first..].sort_unstable();
         }
     }
 
     /// The next one of each kind of operations without an answer.
     fn list_unanswered(&mut self) {
         let Search { unanswered, window, candidates, .. } = self;
-        candidates.extend(unanswered.kinds().map(|kind| window.kinds.operation(kind, unanswered.next(kind))));
+        candidates
+            .list
+            .extend(unanswered.kinds().map(|kind| window.kinds.operation(kind, unanswered.next(kind))));
     }
 
     /// What the last frame tries next.
     fn next_candidate(&mut self) -> Option<u32> {
         let frame = self.frames.last_mut()?;
-        if frame.next == self.candidates.len() && std::mem::take(&mut frame.is_incomplete) {
+        if frame.next == self.candidates.list.len() && std::mem::take(&mut frame.is_incomplete) {
             self.return_to_last();
             self.list_unanswered();
         }
-        self.candidates.get(self.frames.last()?.next).copied()
+        self.candidates.list.get(self.frames.last()?.next).copied()
     }
 }
 
 impl<K: Mask + Send> AnySearch for Search<'_, K> {
-    /// Goes on for about this many steps of the model.
+    /// The search branches here: it tries the next candidate of the last frame, and backtracks when none is left.
     fn run(&mut self, steps: u64) -> Outcome {
         let end = self.steps.saturating_add(steps);
         while self.steps < end {
@@ -428,7 +436,7 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
             let frame = self.frames.last_mut().expect("it has a candidate");
             self.steps += 1;
             let step =
-                self.transitions.step(frame.state, self.window.classes[operation as usize], frame.branch);
+                self.transitions.step(frame.at.state, self.window.classes[operation as usize], frame.branch);
             (frame.next, frame.branch) = match step {
                 Some((_, More::Yes)) => (frame.next, frame.branch + 1),
                 _ => (frame.next + 1, 0),
@@ -439,7 +447,7 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
                 if self.enter() {
                     return Outcome::Found;
                 }
-                if self.transitions.states() > self.most_states {
+                if self.transitions.states() > self.stages.most_states {
                     self.give_up_stage();
                 }
             }
@@ -467,7 +475,7 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
             + self.transitions.bytes()
             + self.unanswered.bytes()
             + self.frames.capacity() * size_of::<Frame<K>>()
-            + (self.order.capacity() + self.candidates.capacity()) * 4
+            + (self.order.capacity() + self.candidates.list.capacity()) * 4
     }
 
     fn order(&self) -> Vec<u32> {

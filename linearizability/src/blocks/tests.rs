@@ -4,18 +4,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::{Begun, begin};
 use crate::{
     DataType, History, HistoryBuilder, Op, Operation, Output,
-    check::search,
     generate::{Random, Workload, unique_operations},
     model::KeyValue,
     objects::{self, Object, Task},
-    search::{Outcome, turns::AnySearch},
+    search::{Outcome, Sequence, start::Problem, transitions::Transitions, turns::AnySearch},
     verify::verify_as_timed,
 };
 
 /// A search over the operations of an object.
 fn plain<'a>(model: &'a KeyValue, history: &History, object: &Object) -> Box<dyn AnySearch + 'a> {
     let Task { intervals, classes } = object.task(history);
-    search(model, &intervals, classes)
+    Problem::new(&intervals, Transitions::new(model, classes)).search(Sequence::EarliestReturn)
 }
 
 /// Judges a history of one key both ways: whether it is linearizable, if that is known, and whether blocks told.

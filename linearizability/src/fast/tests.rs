@@ -2,10 +2,9 @@
 use super::{Shortcut, judge};
 use crate::{
     DataType, History, Op, Operation, Output,
-    check::search,
     generate::{Random, Workload, unique_operations},
     objects::{self, Object},
-    search::Outcome,
+    search::{Outcome, Sequence, start::Problem, transitions::Transitions},
     verify::verify_as_timed,
 };
 
@@ -14,7 +13,9 @@ const TYPES: [DataType; 5] =
 
 fn searched(history: &History, object: &Object) -> Outcome {
     let task = object.task(history);
-    search(&history.model(), &task.intervals, task.classes).run(20_000)
+    Problem::new(&task.intervals, Transitions::new(&history.model(), task.classes))
+        .search(Sequence::EarliestReturn)
+        .run(20_000)
 }
 
 /// A linearizable history in which two operations of one kind have exchanged their answers.

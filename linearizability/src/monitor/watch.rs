@@ -5,13 +5,14 @@ use super::{
 };
 use crate::{
     DataType, HistoryBuilder, Op, Operation, Output,
-    check::search_over,
     fast::{self, Shortcut},
     hash::FastMap,
     model::{AnyObject, Object},
     objects,
     search::{
         Outcome, Sequence,
+        start::Problem,
+        transitions::Transitions,
         turns::AnySearch,
         window::{Event, Interval, Window},
     },
@@ -305,7 +306,8 @@ impl Task {
 
     pub(super) fn search<'m>(&self, model: &'m Since<'m>) -> Box<dyn AnySearch + 'm> {
         let window = Window::new(&self.intervals);
-        search_over(window, Sequence::EarliestReturn, model, self.classes.clone())
+        Problem { window, transitions: Transitions::new(model, self.classes.clone()) }
+            .search(Sequence::EarliestReturn)
     }
 
     /// A search that ends where `until` comes, whatever is open there.
@@ -317,6 +319,7 @@ impl Task {
         };
         let before = window.events.iter().take_while(|event| is_before(event)).count();
         window.events.truncate(before);
-        search_over(window, Sequence::Exhaustive, model, self.classes.clone())
+        Problem { window, transitions: Transitions::new(model, self.classes.clone()) }
+            .search(Sequence::Exhaustive)
     }
 }

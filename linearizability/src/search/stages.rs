@@ -43,7 +43,7 @@ impl Stage {
 }
 
 impl Sequence {
-    pub(crate) fn stages(self, unanswered: usize) -> &'static [Stage] {
+    fn stages(self, unanswered: usize) -> &'static [Stage] {
         match self {
             Sequence::EarliestReturn if are_few(unanswered) => &[Stage::Everything],
             Sequence::EarliestReturn => {
@@ -52,5 +52,30 @@ impl Sequence {
             Sequence::EarliestCall => &[Stage::InTurn],
             Sequence::Exhaustive => &[Stage::Everything],
         }
+    }
+}
+
+/// How far a search has come through its stages.
+pub(super) struct Stages {
+    pub(super) current: Stage,
+    left: &'static [Stage],
+    /// Whether the current stage has left out something that may lead to an order.
+    pub(super) is_held_back: bool,
+    /// The current stage is given up when the model has more states than this.
+    pub(super) most_states: usize,
+}
+
+impl Stages {
+    pub(super) fn new(sequence: Sequence, unanswered: usize) -> Self {
+        let left = sequence.stages(unanswered);
+        Stages { current: Stage::Everything, left, is_held_back: true, most_states: usize::MAX }
+    }
+
+    /// Moves to the next stage, if the current one left anything out. The model has reached so many `states`.
+    pub(super) fn advance(&mut self, states: usize) -> Option<Stage> {
+        let (&current, left) = self.left.split_first().filter(|_| self.is_held_back)?;
+        let most_states = if current == Stage::Unlimited { 2 * states + 1_000 } else { usize::MAX };
+        *self = Stages { current, left, is_held_back: false, most_states };
+        Some(current)
     }
 }

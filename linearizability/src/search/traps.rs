@@ -18,7 +18,7 @@ fn outcome(history: &History, sequence: Sequence, eager: Eager, representative: 
     let model = KeyValue::default();
     let transitions = Transitions::new(&model, task.classes);
     let mut search = Search::<u64>::new(window, transitions, sequence);
-    (search.eager, search.representative) = (eager, representative);
+    (search.rules.eager, search.rules.representative) = (eager, representative);
     search.run(u64::MAX)
 }
 
