@@ -9,12 +9,11 @@ pub(crate) mod transactions;
 use std::{
     io::{IsTerminal, Write, stderr, stdout},
     path::{Path, PathBuf},
-    time::{Duration, Instant},
 };
 
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
-use synod_linearizability::{Format, transactions::TransactionHistory};
+use synod_linearizability::{Format, Options, transactions::TransactionHistory};
 
 use anstream::{eprintln, print, println};
 
@@ -109,16 +108,15 @@ fn judge(args: &LinArgs) -> Vec<Judged> {
     };
     let one = |path: &PathBuf| {
         bar.set_message(path.display().to_string());
-        let begun = Instant::now();
+        let options = bounds(args);
         let mut notes = Notes::default();
-        let judgement = judge_file(path, args, &mut notes);
+        let judgement = judge_file(path, args, &options, &mut notes);
         let mut judged = Judged { path: path.clone(), judgement, notes };
-        let left = || args.timeout.map(|timeout: Duration| timeout.saturating_sub(begun.elapsed()));
         if args.json {
-            judged.ask_for_more(args, left());
+            judged.ask_for_more(args, &options);
         } else {
             // The bar would be drawn into a line that is not finished.
-            bar.suspend(|| judged.tell(args, left));
+            bar.suspend(|| judged.tell(args, &options));
         }
         bar.inc(1);
         judged
@@ -128,7 +126,14 @@ fn judge(args: &LinArgs) -> Vec<Judged> {
     judged
 }
 
-fn judge_file(path: &Path, args: &LinArgs, notes: &mut Notes) -> Result<Subject, Refusal> {
+/// The bounds of one file. Their clock runs from now on, so that reading, verdict, explanation and hints share it.
+fn bounds(args: &LinArgs) -> Options {
+    let mut options = Options::default().memory(args.memory);
+    options.timeout = args.timeout;
+    options.started()
+}
+
+fn judge_file(path: &Path, args: &LinArgs, options: &Options, notes: &mut Notes) -> Result<Subject, Refusal> {
     let text = input::read(path)?;
     // Logs of older versions of Jepsen look the same, but a failed swap means something else there.
     notes.is_guessed = args.format.is_none() && Format::of(&text) == Format::Etcd && has_failed_swap(&text);
@@ -136,10 +141,10 @@ fn judge_file(path: &Path, args: &LinArgs, notes: &mut Notes) -> Result<Subject,
         return Err(Refusal::Unsuitable(what));
     }
     if may_be_transactions(args) && TransactionHistory::is_recognised(&text) {
-        judge_transactions(&text, args).map(Subject::Transactions)
+        judge_transactions(&text, args, options).map(Subject::Transactions)
     } else {
         notes.unread_columns = Format::unread_columns(&text);
-        operations::Judgement::of(path, &text, args).map(Subject::Operations)
+        operations::Judgement::of(path, &text, args, options).map(Subject::Operations)
     }
 }
 
@@ -175,7 +180,11 @@ fn may_be_transactions(args: &LinArgs) -> bool {
     args.model.is_none() && matches!(args.format, None | Some(Format::Jsonl | Format::Jepsen))
 }
 
-fn judge_transactions(text: &str, args: &LinArgs) -> Result<transactions::Judgement, Refusal> {
+fn judge_transactions(
+    text: &str,
+    args: &LinArgs,
+    options: &Options,
+) -> Result<transactions::Judgement, Refusal> {
     let model = match args.consistency {
         None => None,
         Some(RequestedModel::Transactions(model)) => Some(model),
@@ -192,13 +201,13 @@ fn judge_transactions(text: &str, args: &LinArgs) -> Result<transactions::Judgem
         ));
     }
     let initial = args.initial.as_deref().map(operations::initial);
-    transactions::Judgement::of(text, model, initial, args.timeout).map_err(Refusal::MalformedTransactions)
+    transactions::Judgement::of(text, model, initial, options).map_err(Refusal::MalformedTransactions)
 }
 
 impl Judged {
     /// Prints the verdict, and then, in the same line, which weaker models the history keeps: that may take longer than the
     /// verdict.
-    fn tell(&mut self, args: &LinArgs, left: impl Fn() -> Option<Duration>) {
+    fn tell(&mut self, args: &LinArgs, options: &Options) {
         let path = self.path.display();
         let text = match &self.judgement {
             Err(refusal) => {
@@ -212,15 +221,15 @@ impl Judged {
         print!("{path}: {text}");
         // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too, and reports it.
         let _ = stdout().flush();
-        println!("{}", self.ask_for_more(args, left()));
+        println!("{}", self.ask_for_more(args, options));
         if let Ok(Subject::Operations(found)) = &self.judgement {
             found.shown().iter().for_each(|line| println!("{line}"));
         }
     }
 
-    fn ask_for_more(&mut self, args: &LinArgs, left: Option<Duration>) -> String {
+    fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
         match &mut self.judgement {
-            Ok(Subject::Operations(found)) => found.ask_for_more(args, left),
+            Ok(Subject::Operations(found)) => found.ask_for_more(args, options),
             _ => String::new(),
         }
     }

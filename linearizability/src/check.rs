@@ -1,6 +1,4 @@
 //! The check of a history: its objects one by one, and the answer for all of them.
-use std::time::Instant;
-
 use crate::{
     History, Options, Verdict,
     blocks::{self, Begun},
@@ -22,6 +20,7 @@ use crate::{
 
 /// Is this history linearizable?
 pub fn check(history: &History, options: &Options) -> Verdict {
+    let options = &options.started();
     if history.is_constant() {
         return constant::check(history);
     }
@@ -30,7 +29,6 @@ pub fn check(history: &History, options: &Options) -> Verdict {
 
 /// Checks a history by its times alone: ties are ignored, and equal times count as concurrent.
 pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
-    let until = options.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
     let objects = Objects::of(history);
     match turns::decide(&objects, options) {
         Decision::Found(orders) => {
@@ -41,14 +39,14 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
             let object = &objects.objects[object];
             let found = unexplained(history, object, refutation);
             Verdict::NotLinearizable(Box::new(match options.explain {
-                true => first::violation(history, object, found.counterexample, until, options.memory),
+                true => first::violation(history, object, found.counterexample, options),
                 false => found,
             }))
         }
         Decision::Unknown { why, stuck } => {
             let prefix = |&(object, stuck): &(usize, u32)| {
                 let object: &Object = &objects.objects[object];
-                prefix_before(history, object, stuck)
+                prefix_before(history, object, stuck, &options.with_reserve())
             };
             Verdict::Unknown { why, prefix: stuck.iter().flat_map(prefix).collect() }
         }

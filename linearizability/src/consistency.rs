@@ -44,7 +44,7 @@
 //!
 //! Causal memory (Ahamad et al. 1995) is another model: two readers may see two writes of a key in different orders
 //! for ever. Stores that converge do not do that. Neither model implies the other.
-use std::{fmt, str::FromStr, time::Instant};
+use std::{fmt, str::FromStr};
 
 use crate::{DataType, History, Options, Verdict, Why, check};
 
@@ -207,11 +207,12 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
 }
 
 /// The models weaker than linearizability, the stronger ones first, each with its judgement: for a history that is
-/// known not to be linearizable. What follows from a stronger model that holds is not checked again.
+/// known not to be linearizable. What follows from a stronger model that holds is not checked again, and a model that meets a
+/// bound is violated if a weaker one is.
 ///
 /// Each model may take [`Options::steps`], and all of them together [`Options::timeout`].
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {
-    let since = Instant::now();
+    let options = &options.started();
     let facts = facts::of(history, Time::Ignored);
     let mut judged: Vec<(Consistency, Judgement)> = Vec::new();
     for model in &Consistency::ALL[1..] {
@@ -219,7 +220,7 @@ pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, 
         let judgement = match implied {
             Some((_, found)) => found.clone(),
             None => {
-                let bounds = Bounds::since(since, options);
+                let bounds = Bounds::new(options);
                 match model {
                     Consistency::Sequential => {
                         sequential::judge_not_linearizable(history, facts.as_ref(), &bounds)
@@ -229,6 +230,15 @@ pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, 
             }
         };
         judged.push((*model, judgement));
+    }
+    for place in 0..judged.len() {
+        let (model, Judgement::Unknown(_)) = judged[place] else { continue };
+        let refutes = |(weaker, found): &&(Consistency, Judgement)| {
+            model.implies(*weaker) && matches!(found, Judgement::Violated(_))
+        };
+        if let Some((_, found)) = judged.iter().find(refutes) {
+            judged[place].1 = found.clone();
+        }
     }
     judged
 }

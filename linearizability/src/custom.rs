@@ -12,6 +12,7 @@ use crate::{
     objects::merged,
     search::{
         Outcome, Sequence,
+        pace::run_within,
         start::{Problem, searches},
         transitions::Transitions,
         turns::{self, AnySearch, Cases, Decision, Progress},
@@ -78,6 +79,7 @@ where
     M::Output: Send + Sync,
     M::State: Send,
 {
+    let options = &options.started();
     let has_ties = well_formed(calls)?;
     let history = Calls { model, calls: calls.into() };
     Ok(if has_ties { ties::check(&history, options) } else { history.check_as_timed(options) })
@@ -289,13 +291,13 @@ where
         let mut kept = refutation.core.iter().map(|&local| operations[local as usize]).collect::<Vec<_>>();
         let mut found = (operations[refutation.stuck as usize], refutation.states);
         let mut place = if options.explain { kept.len() } else { 0 };
-        while place > 0 {
+        while place > 0 && options.has_time() {
             place -= 1;
             let Call { op, returned, .. } = &self.calls[kept[place] as usize];
             if self.model.is_read_only(op, returned.as_ref().map(|(_, output)| output)) {
                 let mut rest = kept.clone();
                 rest.remove(place);
-                if let Some(refuted) = self.refute(&rest) {
+                if let Some(refuted) = self.refute(&rest, options) {
                     (kept, found) = (rest, refuted);
                 }
             }
@@ -336,13 +338,13 @@ where
         let reads = self.objects.iter().flatten().filter(reads).map(|&read| vec![read]);
         let groups = self.objects.iter().cloned().chain(reads).take(if options.explain { CHECKS } else { 0 });
         let mut kept = self.objects.clone();
-        for group in groups {
+        for group in groups.take_while(|_| options.has_time()) {
             let without = |object: &Vec<u32>| {
                 object.iter().copied().filter(|number| !group.contains(number)).collect::<Vec<_>>()
             };
             let objects = kept.iter().map(without).collect::<Vec<_>>();
             let rest = Custom { model: self.model, calls: self.calls, objects };
-            if matches!(rest.order_in_turn(&[], &Options::default().steps(STEPS)), Ok(None)) {
+            if matches!(rest.order_in_turn(&[], &options.clone().steps(STEPS)), Ok(None)) {
                 kept = rest.objects;
             }
         }
@@ -358,9 +360,9 @@ where
     }
 
     /// The operation that no order of these can get past, and the states there; `None` if they have an order, or the search takes too long.
-    fn refute(&self, operations: &[u32]) -> Option<(u32, Vec<String>)> {
+    fn refute(&self, operations: &[u32], options: &Options) -> Option<(u32, Vec<String>)> {
         let mut search = self.problem(operations).search(Sequence::EarliestReturn);
-        let is_refuted = search.run(STEPS) == Outcome::Exhausted;
+        let is_refuted = run_within(&mut *search, STEPS, options) == Outcome::Exhausted;
         let stuck = search.stuck().filter(|_| is_refuted)?;
         Some((operations[stuck as usize], search.states_when_stuck()))
     }

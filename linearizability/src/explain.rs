@@ -17,13 +17,10 @@ pub(crate) mod first;
 pub(crate) mod found;
 mod set;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Instant,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
-    DataType, History, Op, Output, Violation,
+    DataType, History, Op, Options, Output, Violation,
     check::Refutation,
     fast::{self, Shortcut},
     function::Function,
@@ -32,6 +29,7 @@ use crate::{
     objects::{Object, Task},
     search::{
         Outcome, Sequence,
+        pace::run_within,
         window::{Event, Window},
     },
     symbol::Symbol,
@@ -43,9 +41,9 @@ pub(crate) fn explain(
     object: &Object,
     refutation: Refutation,
     wrong: Option<u32>,
-    until: Option<Instant>,
+    options: &Options,
 ) -> Violation {
-    let effort = Effort { steps: EFFORT, until };
+    let effort = Effort { steps: EFFORT, options };
     let mut cut = Cut { history, object, since: 0, kept: refutation.core, effort };
     let mut without_beginning = cut.clone();
     // Of many operations most are long over when the contradiction begins.
@@ -94,7 +92,7 @@ pub(crate) fn explain(
         ),
     };
     let place = cut.kept.iter().position(|&local| local == operation).expect("the stuck operation is kept");
-    let prefix = prefix_before(history, &object.only(&cut.kept), place as u32);
+    let prefix = prefix_before(history, &object.only(&cut.kept), place as u32, options);
     Violation { stuck, key: object.key(history), reason, mistake: None, counterexample, prefix }
 }
 
@@ -138,7 +136,10 @@ const SOMETHING_ELSE: &str = "neither null nor anything that an operation mentio
 
 /// An order of an object's operations up to the return of `stuck`: those that return later may return at any
 /// time. Empty if it would take too long to find.
-pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32) -> Vec<usize> {
+pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, options: &Options) -> Vec<usize> {
+    if !options.has_time() {
+        return Vec::new();
+    }
     let Task { mut intervals, classes } = object.task(history);
     let events = Window::new(&intervals).events;
     let end = events.iter().position(|event| *event == Event::Return(stuck)).expect("it returned");
@@ -150,7 +151,7 @@ pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32) -> V
     }
     intervals.truncate(called);
     let steps = steps(history, object.operations.len());
-    match attempt(&history.model(), Task { intervals, classes }, steps).0 {
+    match attempt(&history.model(), Task { intervals, classes }, steps, options).0 {
         Attempted::Order(order) => {
             order.iter().map(|&local| object.operations[local as usize] as usize).collect()
         }
@@ -186,16 +187,16 @@ struct Stuck {
 
 /// What the checks may still cost.
 #[derive(Clone, Copy)]
-struct Effort {
+struct Effort<'a> {
     steps: u64,
-    until: Option<Instant>,
+    options: &'a Options,
 }
 
-impl Effort {
+impl Effort<'_> {
     /// Whether a check of so many operations can still be made; it is taken to need a step for each at least.
     fn allows(&mut self, operations: usize) -> bool {
         self.steps = self.steps.saturating_sub(operations as u64);
-        self.steps > 0 && self.until.is_none_or(|until| Instant::now() < until)
+        self.steps > 0 && self.options.has_time()
     }
 }
 
@@ -208,7 +209,7 @@ struct Cut<'a> {
     /// 0: nothing was cut off.
     since: u64,
     kept: Vec<u32>,
-    effort: Effort,
+    effort: Effort<'a>,
 }
 
 impl Cut<'_> {
@@ -274,6 +275,9 @@ impl Cut<'_> {
             while !left.is_empty() && checks < CHECKS {
                 let mut survivors = Vec::new();
                 for part in left.chunks(chunk) {
+                    if !self.effort.allows(0) {
+                        return;
+                    }
                     checks += 1;
                     let gone = part.iter().flatten().copied().collect::<BTreeSet<_>>();
                     let rest =
@@ -340,6 +344,13 @@ impl Cut<'_> {
         if appends && self.is_register() && self.kept.len() > MANY {
             return None;
         }
+        let arrays = self.kept.iter().filter_map(|&local| match self.get(local).class.answer {
+            Answer::Array(node) if appends => Some(node),
+            _ => None,
+        });
+        let in_logs = self.history.interner().arrays().union(arrays);
+        let is_seen =
+            |value: Symbol| in_logs.contains(&value) || self.is_register() && self.is_in_text(value);
         let mut values = BTreeMap::<Symbol, Vec<u32>>::new();
         let mut needed = BTreeSet::new();
         for &local in &self.kept {
@@ -347,8 +358,8 @@ impl Cut<'_> {
             let value = match (class.function, class.answer) {
                 (Function::Cas, Answer::Bool(false)) => return None,
                 (function, _) if function.counts() => continue,
-                (Function::Append, _) if self.is_seen(class.arguments[0]) => continue,
-                (Function::Write | Function::Put, _) if appends && self.is_seen(class.arguments[0]) => {
+                (Function::Append, _) if is_seen(class.arguments[0]) => continue,
+                (Function::Write | Function::Put, _) if appends && is_seen(class.arguments[0]) => {
                     continue;
                 }
                 (Function::Cas, _) => {
@@ -374,8 +385,8 @@ impl Cut<'_> {
         Some(values)
     }
 
-    /// Whether a read that is left has this value in the log, or a read or a swap has its characters in a longer text.
-    fn is_seen(&self, value: Symbol) -> bool {
+    /// Whether a read or a swap that is left has the characters of this value in a longer text.
+    fn is_in_text(&self, value: Symbol) -> bool {
         let interner = self.history.interner();
         let text = interner.value(value).map(|value| value.characters()).unwrap_or_default();
         let shows_it = |symbol: Symbol| {
@@ -384,8 +395,7 @@ impl Cut<'_> {
         self.kept.iter().any(|&local| {
             let class = self.get(local).class;
             match class.answer {
-                Answer::Array(node) => interner.arrays().symbols(node).contains(&value),
-                Answer::Value(read) if self.is_register() => shows_it(read),
+                Answer::Value(read) => shows_it(read),
                 _ => class.function == Function::Cas && shows_it(class.arguments[0]),
             }
         })
@@ -397,7 +407,7 @@ impl Cut<'_> {
             return self.initials(kept).into_iter().all(|initial| {
                 let task = self.task_since(&object, since);
                 self.effort.allows(kept.len())
-                    && self.refutes(attempt(&AnyObject::register(initial), task, STEPS))
+                    && self.refutes(attempt(&AnyObject::register(initial), task, STEPS, self.effort.options))
             });
         }
         if !self.effort.allows(kept.len()) {
@@ -408,7 +418,12 @@ impl Cut<'_> {
             Shortcut::Order(_) => false,
             Shortcut::DoesNotApply => {
                 let task = object.task(self.history);
-                self.refutes(attempt(&self.history.model(), task, steps(self.history, kept.len())))
+                self.refutes(attempt(
+                    &self.history.model(),
+                    task,
+                    steps(self.history, kept.len()),
+                    self.effort.options,
+                ))
             }
         }
     }
@@ -420,6 +435,9 @@ impl Cut<'_> {
 
     /// Where the operations that are left get stuck, and with what.
     fn stuck(&self) -> Option<Stuck> {
+        if !self.effort.options.has_time() {
+            return None;
+        }
         let object = self.object.only(&self.kept);
         let stuck = |(attempted, _): (Attempted, u64)| match attempted {
             Attempted::Refuted { stuck, states } => {
@@ -429,12 +447,17 @@ impl Cut<'_> {
         };
         if self.since == 0 {
             let steps = steps(self.history, self.kept.len());
-            return stuck(attempt(&self.history.model(), object.task(self.history), steps));
+            return stuck(attempt(
+                &self.history.model(),
+                object.task(self.history),
+                steps,
+                self.effort.options,
+            ));
         }
         let mut latest: Option<Stuck> = None;
         for initial in self.initials(&self.kept) {
             let task = self.task_since(&object, self.since);
-            let found = stuck(attempt(&AnyObject::register(initial), task, STEPS))?;
+            let found = stuck(attempt(&AnyObject::register(initial), task, STEPS, self.effort.options))?;
             let returned = |stuck: &Stuck| self.get(stuck.operation).returned;
             match &mut latest {
                 Some(latest) if latest.operation == found.operation => {
@@ -481,11 +504,11 @@ enum Attempted {
 }
 
 /// Searches for an order within this number of steps. Also returns how many steps it took.
-fn attempt(model: &AnyObject, task: Task<Op, Output>, steps: u64) -> (Attempted, u64) {
+fn attempt(model: &AnyObject, task: Task<Op, Output>, steps: u64, options: &Options) -> (Attempted, u64) {
     // Of a few operations it is worth while to know exactly where they get stuck.
     let sequence = if task.intervals.len() <= 64 { Sequence::Exhaustive } else { Sequence::EarliestReturn };
     let mut search = task.problem(model).search(sequence);
-    let attempted = match search.run(steps) {
+    let attempted = match run_within(&mut *search, steps, options) {
         Outcome::Found => Attempted::Order(search.order()),
         Outcome::Exhausted => {
             let stuck = search.stuck().expect("an exhausted search stopped at a return");

@@ -70,6 +70,12 @@ pub trait Model {
         0
     }
 
+    /// How many bytes a state owns on the heap, about. [`Options::memory`](crate::Options::memory) counts them.
+    fn heap_bytes(&self, state: &Self::State) -> usize {
+        let _ = state;
+        0
+    }
+
     /// A state in words, for the sentence that says why a history is not linearizable.
     fn describe(&self, state: &Self::State) -> String {
         format!("{state:?}")
@@ -95,6 +101,11 @@ pub(crate) trait Object {
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool;
 
     fn describe(&self, state: &Self::State) -> String;
+
+    /// See [`Model::heap_bytes`].
+    fn heap_bytes(&self, _: &Self::State) -> usize {
+        0
+    }
 
     /// Operations that lead from the initial state to this one, of a container whose operations are judged faster
     /// by what was put in and taken out than by a search.
@@ -127,6 +138,10 @@ macro_rules! model_of_object {
 
             fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
                 Object::is_read_only(self, op, output)
+            }
+
+            fn heap_bytes(&self, state: &$state) -> usize {
+                Object::heap_bytes(self, state)
             }
 
             fn describe(&self, state: &$state) -> String {

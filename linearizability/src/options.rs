@@ -1,6 +1,8 @@
 //! How much a check may cost.
 use std::time::{Duration, Instant};
 
+use crate::Why;
+
 /// Bounds on a check. Beyond one of them the verdict is [`Unknown`](crate::Verdict::Unknown).
 ///
 /// Without bounds a check always decides; in the worst case (many operations open at once, few values) it needs
@@ -18,11 +20,13 @@ pub struct Options {
     /// Whether a violation is cut down to a few operations, and told in a sentence (it is, unless given). Without
     /// that, its counterexample is whatever the check itself came upon.
     pub explain: bool,
+    /// When the timeout began to run; `None` until a check starts it.
+    since: Option<Instant>,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { steps: None, memory: None, timeout: None, explain: true }
+        Options { steps: None, memory: None, timeout: None, explain: true, since: None }
     }
 }
 
@@ -57,7 +61,34 @@ impl Options {
     /// ```
     pub fn left_since(&self, since: Instant) -> Self {
         let timeout = self.timeout.map(|timeout| timeout.saturating_sub(since.elapsed()));
-        Options { timeout, ..self.clone() }
+        Options { timeout, since: None, ..self.clone() }
+    }
+
+    /// Starts the clock, unless it runs already. All checks that are given the result, or a clone of it, share one timeout.
+    pub fn started(&self) -> Self {
+        Options { since: self.since.or_else(|| self.timeout.map(|_| Instant::now())), ..self.clone() }
+    }
+
+    /// The bound on memory or time that is met by work that holds `bytes`. Every part of a check asks here.
+    ///
+    /// The last twentieth of the time is kept back, to free the memory and to write the verdict.
+    pub(crate) fn exceeded(&self, bytes: usize) -> Option<Why> {
+        let time = || self.timeout.filter(|&limit| self.elapsed() >= limit - limit / 20).map(Why::Time);
+        self.memory.filter(|&limit| bytes > limit).map(Why::Memory).or_else(time)
+    }
+
+    /// Whether there is time to begin more work.
+    pub fn has_time(&self) -> bool {
+        self.exceeded(0).is_none()
+    }
+
+    /// The bounds for writing the verdict, which may use half of the time that was kept back.
+    pub(crate) fn with_reserve(&self) -> Self {
+        Options { timeout: self.timeout.map(|limit| limit.saturating_add(limit / 40)), ..self.clone() }
+    }
+
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Bounds the time.

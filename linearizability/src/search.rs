@@ -27,6 +27,7 @@ pub(crate) mod seen;
 pub(crate) mod unanswered;
 pub(crate) mod stages;
 pub(crate) mod start;
+pub(crate) mod pace;
 pub(crate) mod turns;
 pub(crate) mod later;
 #[cfg(test)]

@@ -2,7 +2,10 @@
 //!
 //! A small natural number stands for itself; everything else is an index into a table. Arrays are nodes of a
 //! trie: two arrays are equal if their nodes are, and all prefixes of a log together cost no more than the log.
-use crate::{Value, hash::FastMap};
+use crate::{
+    Value,
+    hash::{FastMap, FastSet},
+};
 
 /// A [`Value`], or nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
@@ -129,6 +132,18 @@ impl Arrays {
 
     pub(crate) fn length(&self, node: u32) -> usize {
         if node == Self::EMPTY { 0 } else { self.nodes[node as usize - 1].2 as usize }
+    }
+
+    /// The symbols that occur in any of these arrays. A prefix that they share is visited once.
+    pub(crate) fn union(&self, nodes: impl Iterator<Item = u32>) -> FastSet<Symbol> {
+        let (mut visited, mut symbols) = (FastSet::default(), FastSet::default());
+        for mut node in nodes {
+            while let Some((parent, last)) = self.pop(node).filter(|_| visited.insert(node)) {
+                symbols.insert(last);
+                node = parent;
+            }
+        }
+        symbols
     }
 
     pub(crate) fn symbols(&self, mut node: u32) -> Vec<Symbol> {

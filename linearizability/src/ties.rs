@@ -15,10 +15,8 @@
 //!    where each value was written once, or where there are not many operations.
 //! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The answers at shared moments get
 //!    an order near it. If that is refuted, the moments that the refutation is about are ignored again, and get another order next.
-use std::time::Instant;
-
 use crate::{
-    History, Options, Verdict, Violation, Why,
+    History, Options, Verdict, Violation,
     check::check_as_timed,
     consistency::{Contradiction, Judgement, judge_in_time},
 };
@@ -41,17 +39,7 @@ pub(crate) trait Tied: Sized {
 
 /// Is this history linearizable?
 pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Verdict {
-    match (decide(history, options), options.timeout) {
-        // The last step had only the time that the others left, but the verdict names the whole timeout.
-        (Verdict::Unknown { why: Why::Time(_), prefix }, Some(timeout)) => {
-            Verdict::Unknown { why: Why::Time(timeout), prefix }
-        }
-        (decided, _) => decided,
-    }
-}
-
-fn decide<H: Tied>(history: &H, options: &Options) -> Verdict {
-    let attempt = Attempt { history, moments: Moments::new(history.spans()), options, since: Instant::now() };
+    let attempt = Attempt { history, moments: Moments::new(history.spans()), options };
     let all = |plan: Plan| attempt.planned(&vec![plan; attempt.moments.len()]);
     // If this is `None`, the times are so large that there is no room for longer moments.
     let Some(in_step) = all(Plan::InStep) else { return history.check_in_turn(&[], options) };
@@ -63,7 +51,7 @@ fn decide<H: Tied>(history: &H, options: &Options) -> Verdict {
     }
     drop(in_step);
     let Some(ignored) = all(Plan::Ignored) else { return history.check_in_turn(&[], options) };
-    let order = match ignored.check_as_timed(&attempt.left()) {
+    let order = match ignored.check_as_timed(options) {
         Verdict::Linearizable { order } => order,
         decided => return decided,
     };
@@ -75,7 +63,7 @@ fn decide<H: Tied>(history: &H, options: &Options) -> Verdict {
         decided => return decided,
     }
     let found = attempt.repair(order.clone());
-    found.unwrap_or_else(|| history.check_in_turn(&order, &attempt.left()))
+    found.unwrap_or_else(|| history.check_in_turn(&order, options))
 }
 
 /// The bounds of attempts that may lead nowhere.
@@ -88,7 +76,6 @@ struct Attempt<'a, H> {
     history: &'a H,
     moments: Moments,
     options: &'a Options,
-    since: Instant,
 }
 
 impl<H: Tied> Attempt<'_, H> {
@@ -97,15 +84,10 @@ impl<H: Tied> Attempt<'_, H> {
         Some(self.history.retimed(&times, clock))
     }
 
-    /// The options, with the time that is left.
-    fn left(&self) -> Options {
-        self.options.left_since(self.since)
-    }
-
     fn within(&self, steps: u64, memory: usize) -> Options {
         let Options { steps: most_steps, memory: most_memory, .. } = *self.options;
         let steps = most_steps.unwrap_or(u64::MAX).min(steps);
-        self.left().steps(steps).memory(most_memory.unwrap_or(usize::MAX).min(memory))
+        self.options.clone().steps(steps).memory(most_memory.unwrap_or(usize::MAX).min(memory))
     }
 
     fn quickly(&self, planned: &H) -> Verdict {
@@ -142,7 +124,7 @@ impl<H: Tied> Attempt<'_, H> {
                 about.retain(|&moment| plans[moment] != Plan::Ignored);
                 if about.is_empty() {
                     // The refutation does not depend on any plan, so no other plan can avoid it.
-                    return Some(history.check_as_timed(&self.left()));
+                    return Some(history.check_as_timed(self.options));
                 }
                 about.iter().rev().take(ignored).for_each(|&moment| plans[moment] = Plan::Ignored);
                 ignored *= 2;

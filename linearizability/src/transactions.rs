@@ -73,7 +73,7 @@ pub use anomaly::{Anomaly, AnomalyKind, Order};
 pub use dependencies::{Dependency, Edge};
 pub use error::TransactionError;
 pub use history::TransactionHistory;
-pub use model::{Level, Model, Report, UnknownModel, Verdict, check, check_until};
+pub use model::{Level, Model, Report, UnknownModel, Verdict, check, check_until, check_within};
 
 use crate::{Value, format::edn::brief};
 

@@ -1,6 +1,6 @@
 //! Models weaker than linearizability: the one that `--consistency` asks for, or, of a history that is not
 //! linearizable, those that it keeps all the same.
-use std::{str::FromStr, time::Duration};
+use std::str::FromStr;
 
 use serde_json::{Map, Value, json};
 use synod_linearizability::{
@@ -47,15 +47,8 @@ const STEPS: u64 = 100_000;
 pub(crate) struct Weaker(Vec<(Consistency, Judgement)>);
 
 impl Weaker {
-    /// `timeout` is the time for the whole file, which verdicts name. `options` has what is left of it.
-    pub(crate) fn of(history: &History, options: &Options, timeout: Option<Duration>) -> Self {
-        let mut judged = weaker_models(history, &options.clone().steps(STEPS));
-        for (_, found) in &mut judged {
-            if let (Judgement::Unknown(Why::Time(left)), Some(timeout)) = (found, timeout) {
-                *left = timeout;
-            }
-        }
-        Weaker(judged)
+    pub(crate) fn of(history: &History, options: &Options) -> Self {
+        Weaker(weaker_models(history, &options.clone().steps(STEPS)))
     }
 
     /// The text that follows the sentence in which the user reads why the history is not linearizable.

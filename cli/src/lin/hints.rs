@@ -67,10 +67,9 @@ pub(super) fn of(
 }
 
 /// Says that a lock was released by somebody who did not have it, which a plain lock allows.
-pub(super) fn on_owners(history: &History) -> Option<String> {
+pub(super) fn on_owners(history: &History, options: &Options) -> Option<String> {
     let is_lock = history.data_type() == DataType::Lock;
-    let is_broken =
-        || is_linearizable(history, DataType::FencedLock, None, &Options::default()) == Some(false);
+    let is_broken = || is_linearizable(history, DataType::FencedLock, None, options) == Some(false);
     (is_lock && is_broken()).then(|| {
         "somebody released the lock who did not have it, which `lock` allows; --model fenced-lock does not".to_owned()
     })
@@ -83,6 +82,9 @@ fn is_linearizable(
     initial: Option<Value>,
     options: &Options,
 ) -> Option<bool> {
+    if !options.has_time() {
+        return None;
+    }
     let mut other = HistoryBuilder::default().data_type(data_type);
     if let Some(initial) = initial {
         other = other.initial(initial);

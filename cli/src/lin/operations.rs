@@ -1,9 +1,5 @@
 //! Histories of single operations on objects: linearizable, or what else they are.
-use std::{
-    fs,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{fs, path::Path};
 
 use serde_json::{Value, json};
 use synod_linearizability::{
@@ -54,7 +50,7 @@ impl Judgement {
     ///
     /// # Errors
     /// It is no history, or not of what was asked for.
-    pub(super) fn of(path: &Path, text: &str, args: &LinArgs) -> Result<Self, Refusal> {
+    pub(super) fn of(path: &Path, text: &str, args: &LinArgs, options: &Options) -> Result<Self, Refusal> {
         if let Some(RequestedModel::Transactions(_)) = args.consistency {
             return Err(Refusal::Unsuitable(
                 "these are no transactions; judge single operations with --consistency linearizable, sequential, causal \
@@ -62,7 +58,7 @@ impl Judgement {
             ));
         }
         let history = History::read(text, &reading(args)).map_err(Refusal::Malformed)?;
-        let finding = find(path, text, &history, args)?;
+        let finding = find(path, text, &history, args, options)?;
         let numbers = match &finding {
             Judged::Linearizability(Verdict::NotLinearizable(violation), _) => &violation.counterexample[..],
             Judged::Model(_, models::Judgement::Violated(contradiction)) => &contradiction.operations,
@@ -78,7 +74,7 @@ impl Judgement {
             shown.push(format!("  … and {} more; --json has the lines of all", numbers.len() - FEW));
         }
         let lines = numbers.iter().map(|&number| history.line(number)).collect();
-        let remarks = remarks(&history, &finding, args.model.is_some());
+        let remarks = remarks(&history, &finding, args.model.is_some(), options);
         Ok(Judgement {
             data_type: history.data_type(),
             operations: history.len(),
@@ -91,19 +87,17 @@ impl Judgement {
     }
 
     /// Says which weaker models a history keeps that is not linearizable, unless the user named one model. It may add a hint. Both
-    /// together take the time that is `left`, and the hint half of it at most.
-    pub(super) fn ask_for_more(&mut self, args: &LinArgs, left: Option<Duration>) -> String {
+    /// share the time that the verdict left.
+    pub(super) fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
         let Some(history) = self.history.take() else { return String::new() };
         let Judged::Linearizability(Verdict::NotLinearizable(violation), weaker) = &mut self.finding else {
             return String::new();
         };
-        let (options, since) = (bounds(args, left), Instant::now());
-        let half = bounds(args, left.map(|left| left / 2));
-        let hint = hints::of(&history, violation, args.initial.is_some(), &half).unwrap_or_default();
-        if args.consistency.is_some() {
-            return hint;
+        let mut text = String::new();
+        if args.consistency.is_none() {
+            text = weaker.insert(Weaker::of(&history, options)).text();
         }
-        weaker.insert(Weaker::of(&history, &options.left_since(since), args.timeout)).text() + &hint
+        text + &hints::of(&history, violation, args.initial.is_some(), options).unwrap_or_default()
     }
 
     /// Returns notes for the user about how the history was recorded.
@@ -175,7 +169,7 @@ impl Judgement {
     }
 }
 
-fn remarks(history: &History, finding: &Judged, is_type_given: bool) -> Vec<String> {
+fn remarks(history: &History, finding: &Judged, is_type_given: bool, options: &Options) -> Vec<String> {
     let left_out = match history.lines_left_out() {
         0 => None,
         1 => Some("1 line was left out, because it is no operation".to_owned()),
@@ -187,7 +181,7 @@ fn remarks(history: &History, finding: &Judged, is_type_given: bool) -> Vec<Stri
     };
     let on_owners = match finding {
         Judged::Linearizability(Verdict::Linearizable { .. }, _) if !is_type_given => {
-            hints::on_owners(history)
+            hints::on_owners(history, options)
         }
         _ => None,
     };
@@ -220,14 +214,20 @@ pub(super) const NOTHING_RECORDED: &str = "no operation was recorded";
 const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt and broadcast, whose nodes it judges itself)";
 pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
-fn find(path: &Path, text: &str, history: &History, args: &LinArgs) -> Result<Judged, Refusal> {
+fn find(
+    path: &Path,
+    text: &str,
+    history: &History,
+    args: &LinArgs,
+    options: &Options,
+) -> Result<Judged, Refusal> {
     if history.is_empty() {
         return Ok(Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }));
     }
     if history.operations().all(|operation| operation.returned.is_none()) {
         return Ok(Judged::Nothing(NOTHING_ANSWERED));
     }
-    let options = bounds(args, args.timeout);
+    let options = options.clone();
     match args.consistency {
         None
         | Some(RequestedModel::Operations(Consistency::Linearizable) | RequestedModel::Transactions(_)) => {}
@@ -245,14 +245,6 @@ fn find(path: &Path, text: &str, history: &History, args: &LinArgs) -> Result<Ju
 
 /// How many steps the search may take if the user names a weaker model and gives no time: those of about a minute.
 const MOST_STEPS: u64 = 50_000_000;
-
-fn bounds(args: &LinArgs, timeout: Option<Duration>) -> Options {
-    let options = Options::default().memory(args.memory);
-    match timeout {
-        Some(timeout) => options.timeout(timeout),
-        None => options,
-    }
-}
 
 /// Writes the page under a temporary name, and renames it when it is finished, so that there is never half a page.
 fn write_page(page: &Path, path: &Path, history: &History, verdict: &Verdict) -> std::io::Result<()> {

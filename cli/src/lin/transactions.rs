@@ -1,14 +1,11 @@
 //! Histories of transactions: which isolation they have, and the anomalies that rule out more.
-use std::{
-    fmt::Write as _,
-    time::{Duration, Instant},
-};
+use std::fmt::Write as _;
 
 use serde_json::{Map, Value, json};
 use synod_linearizability::{
-    Value as Datum,
+    Options, Value as Datum,
     transactions::{
-        Anomaly, Level, Model, Report, Status, TransactionError, TransactionHistory, Verdict, check_until,
+        Anomaly, Level, Model, Report, Status, TransactionError, TransactionHistory, Verdict, check_within,
     },
 };
 
@@ -34,14 +31,13 @@ impl Judgement {
         text: &str,
         model: Option<Model>,
         initial: Option<Datum>,
-        timeout: Option<Duration>,
+        options: &Options,
     ) -> Result<Self, TransactionError> {
-        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let mut history = TransactionHistory::read(text)?;
         if let Some(initial) = initial {
             history = history.starting_with(initial);
         }
-        let report = check_until(&history, deadline);
+        let report = check_within(&history, options);
         Ok(Judgement { model: model.unwrap_or(Level::Serializable.into()), history, report })
     }
 

@@ -1,17 +1,13 @@
 //! The bounds of a judgement that has begun.
-use std::{
-    cell::Cell,
-    time::{Duration, Instant},
-};
+use std::cell::Cell;
 
 use crate::{Options, Why};
 
 /// The limits, and the steps spent so far. All parts of a judgement spend from the same steps, searches or not.
 pub(super) struct Bounds {
-    steps: Option<u64>,
-    memory: Option<usize>,
-    timeout: Option<Duration>,
-    since: Instant,
+    pub(super) options: Options,
+    /// The most bytes that a relation has held.
+    held: Cell<usize>,
     spent: Cell<u64>,
 }
 
@@ -20,13 +16,13 @@ const ENTRIES_PER_STEP: usize = 512;
 
 impl Bounds {
     pub(super) fn new(options: &Options) -> Self {
-        Self::since(Instant::now(), options)
+        Bounds { options: options.started(), held: Cell::new(0), spent: Cell::new(0) }
     }
 
-    /// The bounds of a judgement that began at `since`.
-    pub(super) fn since(since: Instant, options: &Options) -> Self {
-        let Options { steps, memory, timeout, .. } = *options;
-        Bounds { steps, memory, timeout, since, spent: Cell::new(0) }
+    /// Notes that a relation holds so many bytes, and returns the first bound that is met. A bound that is met stays met.
+    pub(super) fn hold(&self, bytes: usize) -> Option<Why> {
+        self.held.set(self.held.get().max(bytes));
+        self.met(0, 0)
     }
 
     /// Spends steps for going through this many entries, and returns the first bound that is met.
@@ -43,15 +39,13 @@ impl Bounds {
 
     /// Whether half of the steps or half of the time is spent.
     pub(super) fn is_half_spent(&self) -> bool {
-        let steps = self.steps.is_some_and(|limit| self.spent.get() >= limit / 2);
-        steps || self.timeout.is_some_and(|limit| self.since.elapsed() >= limit / 2)
+        let steps = self.options.steps.is_some_and(|limit| self.spent.get() >= limit / 2);
+        steps || self.options.timeout.is_some_and(|limit| self.options.elapsed() >= limit / 2)
     }
 
     /// The first bound that is met by a search that took `steps` and holds `bytes`.
     pub(super) fn met(&self, steps: u64, bytes: usize) -> Option<Why> {
-        let steps = self.steps.filter(|limit| self.spent.get().saturating_add(steps) >= *limit);
-        let memory = || self.memory.filter(|limit| bytes > *limit).map(Why::Memory);
-        let time = || self.timeout.filter(|limit| self.since.elapsed() >= *limit).map(Why::Time);
-        steps.map(Why::Steps).or_else(memory).or_else(time)
+        let steps = self.options.steps.filter(|limit| self.spent.get().saturating_add(steps) >= *limit);
+        steps.map(Why::Steps).or_else(|| self.options.exceeded(bytes.saturating_add(self.held.get())))
     }
 }

@@ -146,7 +146,11 @@ pub(super) fn contradiction(
         }
         chunk = (chunk / 2).max(1);
     }
-    let proof = refute(&kept).expect("each cut was checked");
+    let Some(proof) = refute(&kept) else {
+        return Judgement::Unknown(
+            bounds.met(0, 0).expect("each cut was checked, so only a bound can stop this"),
+        );
+    };
     let mut numbers = kept.events.iter().map(|event| event.number as usize).collect::<Vec<_>>();
     numbers.sort_by_key(|&number| (history.packed()[number].call, number));
     Judgement::violated(Speaker { history, facts: &kept }.sentence(&proof.reason), numbers)

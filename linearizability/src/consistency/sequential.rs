@@ -16,7 +16,11 @@ use super::{
     saturate::{Known, saturate},
 };
 use crate::{
-    History, Options, Why, check, hash::FastMap, objects, search::transitions::Transitions, ties::Span,
+    History, Options, Why, check,
+    hash::FastMap,
+    objects,
+    search::{pace::Pace, transitions::Transitions},
+    ties::Span,
 };
 
 mod cut;
@@ -35,8 +39,7 @@ const LINEARIZATION: u64 = 100_000;
 
 pub(super) fn judge(history: &History, options: &Options) -> Judgement {
     let bounds = Bounds::new(options);
-    let quick =
-        Options { steps: Some(options.steps.unwrap_or(u64::MAX).min(LINEARIZATION)), ..options.clone() };
+    let quick = bounds.options.clone().steps(options.steps.unwrap_or(u64::MAX).min(LINEARIZATION));
     match check::linearization(history, &quick) {
         Some(order) => Judgement::Holds { order },
         None => judge_not_linearizable(history, facts::of(history, Time::Ignored).as_ref(), &bounds),
@@ -164,8 +167,9 @@ fn search_parts<'a>(
     for part in layout.parts() {
         let transitions = part.objects.iter().map(|&object| transitions(object)).collect();
         let mut search = Search::new(layout, &part, transitions);
+        let mut pace = Pace::new(0);
         loop {
-            match search.run(SLICE) {
+            match search.run(pace.steps) {
                 Outcome::Found => break,
                 Outcome::Exhausted => return Decision::Exhausted,
                 Outcome::OutOfSteps => {}
@@ -173,6 +177,7 @@ fn search_parts<'a>(
             if let Some(why) = bounds.met(steps + search.steps(), search.bytes()) {
                 return Decision::Unknown(why);
             }
+            pace.adjust(search.bytes());
         }
         steps += search.steps();
         orders.push(search.order());
@@ -181,6 +186,3 @@ fn search_parts<'a>(
     let all = (0..numbers.max().unwrap_or(0)).collect::<Vec<u32>>();
     Decision::Order(objects::merged(&vec![&all[..]; orders.len()], &orders, call))
 }
-
-/// How many steps a search takes before the bounds are checked again.
-const SLICE: u64 = 1000;

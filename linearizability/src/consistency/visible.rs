@@ -2,7 +2,7 @@
 //!
 //! Of what one client wrote to a key, the latest write that must be visible says all: the earlier ones come before
 //! it by session order, so that a pair for each of them would add nothing.
-use std::rc::Rc;
+use std::{collections::BTreeMap, rc::Rc};
 
 use super::{
     Consistency, Judgement,
@@ -17,9 +17,10 @@ pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds
     let clients = facts.clients();
     let met = match model {
         Consistency::Causal => bounds.spend_table(facts.events.len(), clients),
-        // For each key what each client has seen of it.
+        // Each key takes one pass, in which a read joins rows with a column for each writer of that key.
         Consistency::WritesFollowReads => {
-            bounds.spend(facts.events.len().saturating_mul(facts.writers.len()))
+            let columns = facts.writers.iter().map(|writers| writers.len().div_ceil(8).max(1)).sum();
+            bounds.spend(facts.events.len().saturating_mul(columns))
         }
         _ => bounds.spend(facts.events.len()),
     };
@@ -30,6 +31,8 @@ pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds
         Err(proof) => {
             contradiction(history, facts, proof, bounds, |facts| refute(facts, model, bounds).err())
         }
+        // Pairs may be missing if a bound was met.
+        Ok(_) if let Some(why) = bounds.met(0, 0) => Judgement::Unknown(why),
         Ok(_) if facts.unclear.is_some() => not_clear(history, facts),
         Ok(order) => {
             Judgement::Holds { order: order.iter().map(|&event| facts.get(event).number as usize).collect() }
@@ -67,6 +70,12 @@ fn require(relation: &mut Relation<'_>, model: Consistency, from: u32, reader: u
     if let Some(to) = relation.source(reader).filter(|to| *to != from) {
         relation.derive(Derived { from, to, reader, rule: Rule::Visible(model) });
     }
+}
+
+/// Whether a bound is met by the pairs that were derived, and by `more` bytes.
+fn is_over(relation: &Relation<'_>, more: usize) -> bool {
+    // A pair is also an edge in the lists of the relation.
+    relation.bounds.hold(2 * size_of_val(&relation.derived[..]) + more).is_some()
 }
 
 /// For each event how many events of each client come before it.
@@ -118,6 +127,9 @@ fn causal_past(relation: &mut Relation<'_>, order: &[u32]) {
     let clocks = Clocks::new(relation, order);
     let facts = relation.facts;
     for reader in (0..facts.len()).filter(|&event| facts.get(event).source.is_some()) {
+        if is_over(relation, size_of_val(clocks.rows())) {
+            return;
+        }
         let past = clocks.of(reader);
         for writer in &facts.writers[facts.get(reader).key as usize] {
             if let Some(place) = writer.before(past[writer.client as usize]) {
@@ -163,22 +175,27 @@ fn earlier_writes(relation: &mut Relation<'_>) {
     let facts = relation.facts;
     for events in sessions(facts) {
         // For each client, the place of its latest write that this client has read.
-        let mut seen = FastMap::<u32, u32>::default();
+        let mut seen = BTreeMap::<u32, u32>::new();
         for event in events {
             if let Some(Source::Event(write)) = facts.get(event).source {
                 let write = facts.get(write);
                 let place = seen.entry(write.client).or_default();
                 *place = (*place).max(write.place);
             }
-            require_earlier(relation, &seen, event);
+            if facts.get(event).source.is_some() && !is_over(relation, 0) {
+                require_earlier(relation, &seen, event);
+            }
         }
     }
 }
 
-fn require_earlier(relation: &mut Relation<'_>, seen: &FastMap<u32, u32>, event: u32) {
+fn require_earlier(relation: &mut Relation<'_>, seen: &BTreeMap<u32, u32>, event: u32) {
     let facts = relation.facts;
-    for writer in &facts.writers[facts.get(event).key as usize] {
-        if let Some(place) = seen.get(&writer.client).and_then(|&place| writer.before(place)) {
+    let writers = &facts.writers[facts.get(event).key as usize];
+    for (client, &place) in seen {
+        let Ok(found) = writers.binary_search_by_key(client, |writer| writer.client) else { continue };
+        let writer = &writers[found];
+        if let Some(place) = writer.before(place) {
             require(relation, Consistency::MonotonicWrites, facts.at(writer.client, place), event);
         }
     }
@@ -220,7 +237,10 @@ impl Followed {
 
     fn derive(mut self, relation: &mut Relation<'_>, order: &[u32]) {
         let facts = relation.facts;
-        for &event in order {
+        for (count, &event) in order.iter().enumerate() {
+            if count % 256 == 0 && is_over(relation, self.of_write.len() * self.slots.len() * 4) {
+                return;
+            }
             let now = facts.get(event);
             let client = now.client as usize;
             if let Some(Source::Event(source)) = now.source {

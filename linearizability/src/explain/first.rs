@@ -6,8 +6,6 @@
 //!
 //! An answer that says only that a write took place is never the first wrong one, because the write could have taken place just then. So
 //! a read is named, and not the write that it lacks.
-use std::time::Instant;
-
 use crate::{
     History, Options, Verdict, Violation,
     check::{Refutation, check_as_timed},
@@ -42,10 +40,9 @@ pub(crate) fn violation(
     history: &History,
     object: &Object,
     core: Vec<usize>,
-    until: Option<Instant>,
-    memory: Option<usize>,
+    options: &Options,
 ) -> Violation {
-    let mut search = Search { history, until, memory, steps: EFFORT, is_cut_short: false };
+    let mut search = Search { history, options, steps: EFFORT, is_cut_short: false };
     let everything = (0..history.len()).collect::<Vec<_>>();
     let mut object = object.operations.iter().map(|&number| number as usize).collect::<Vec<_>>();
     let mut found = search.first(&object, Contradiction { at: END, core, is_first: false });
@@ -59,7 +56,7 @@ pub(crate) fn violation(
         object = everything.iter().copied().filter(|&number| history.object(number) == name).collect();
         found = search.first(&object, earlier);
     }
-    let violation = Past::new(history, &object, found.at).explained(&found, until);
+    let violation = Past::new(history, &object, found.at).explained(&found, options);
     let wrong = violation.stuck;
     let Some(mistake) = mistake(history, &object, wrong) else { return violation };
     let fits = if violation.counterexample.len() == 1 { "is possible in no order" } else { "fits nowhere" };
@@ -69,9 +66,7 @@ pub(crate) fn violation(
 
 struct Search<'a> {
     history: &'a History,
-    until: Option<Instant>,
-    /// How many bytes a search may hold.
-    memory: Option<usize>,
+    options: &'a Options,
     /// What is left of the effort.
     steps: u64,
     /// Whether some check found out nothing because it would have taken too long.
@@ -118,15 +113,13 @@ impl Search<'_> {
 
     /// Some contradiction that is there after an answer, as far as one is found with the steps that are left.
     fn contradiction(&mut self, numbers: &[usize], at: Moment) -> Option<Contradiction> {
-        let left = self.until.map(|until| until.saturating_duration_since(Instant::now()));
         self.steps = self.steps.saturating_sub(numbers.len() as u64);
-        if self.steps == 0 || left.is_some_and(|left| left.is_zero()) {
+        if self.steps == 0 || !self.options.has_time() {
             self.is_cut_short = true;
             return None;
         }
         let steps = STEPS.min(self.steps);
-        let mut options = Options::default().steps(steps).explain(false);
-        (options.timeout, options.memory) = (left, self.memory);
+        let options = self.options.clone().steps(steps).explain(false);
         let past = Past::new(self.history, numbers, at);
         match check_as_timed(&past.history, &options) {
             Verdict::NotLinearizable(violation) => {
@@ -158,14 +151,14 @@ impl Past {
     }
 
     /// Explains a contradiction between operations on one object, which are all that there are.
-    fn explained(self, found: &Contradiction, until: Option<Instant>) -> Violation {
+    fn explained(self, found: &Contradiction, options: &Options) -> Violation {
         let objects = objects::split(&self.history);
         let [object] = &objects[..] else { unreachable!("these are the operations on one object") };
         let whole = |&number: &u32| self.numbers[number as usize];
         let locals = object.operations.iter().map(whole).zip(0..).collect::<FastMap<usize, u32>>();
         let core = found.core.iter().filter_map(|number| locals.get(number).copied());
         let wrong = locals.get(&found.at.1).copied().filter(|_| found.is_first);
-        let violation = explain(&self.history, object, Refutation::of(core.collect()), wrong, until);
+        let violation = explain(&self.history, object, Refutation::of(core.collect()), wrong, options);
         self.told(violation)
     }
 

@@ -59,6 +59,19 @@ macro_rules! any_object {
                 }
             }
 
+            fn heap_bytes(&self, state: &AnyState) -> usize {
+                match state {
+                    AnyState::Queue(values) | AnyState::PriorityQueue(values) | AnyState::WholeSet(values) => {
+                        values.capacity() * size_of::<Value>()
+                    }
+                    AnyState::Bank(balances) | AnyState::Accounts((_, balances)) => size_of_val(&balances[..]),
+                    AnyState::KeyValue(Some(Value::Text(text))) => text.len(),
+                    // A chain shares all its links but the last with other states.
+                    AnyState::Stack(_) | AnyState::AppendLog(_) => 2 * size_of::<Value>(),
+                    _ => 0,
+                }
+            }
+
             fn refilled(&self, state: &AnyState) -> Option<Vec<Op>> {
                 match (self, state) {
                     $((AnyObject::$name(object), AnyState::$name(state)) => object.refilled(state),)*

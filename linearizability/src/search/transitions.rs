@@ -78,7 +78,7 @@ impl<'m> Transitions<'m> {
         self.source.describe(state)
     }
 
-    /// An estimate, without what the states own on the heap.
+    /// An estimate of the memory that the states and the steps take.
     pub(crate) fn bytes(&self) -> usize {
         self.source.bytes() + self.steps.bytes()
     }
@@ -117,6 +117,7 @@ struct States<'m, M: Model> {
     states: Vec<M::State>,
     numbers: FastMap<M::State, u32>,
     scratch: Vec<M::State>,
+    heap_bytes: usize,
 }
 
 impl<'m, M: Model> States<'m, M> {
@@ -126,8 +127,14 @@ impl<'m, M: Model> States<'m, M> {
     fn new(model: &'m M, classes: Vec<(M::Op, Option<M::Output>)>) -> Self {
         let room = classes.len().min(Self::ROOM);
         let numbers = FastMap::with_capacity_and_hasher(room, Default::default());
-        let mut states =
-            States { model, classes, states: Vec::with_capacity(room), numbers, scratch: Vec::new() };
+        let mut states = States {
+            model,
+            classes,
+            states: Vec::with_capacity(room),
+            numbers,
+            scratch: Vec::new(),
+            heap_bytes: 0,
+        };
         states.number(model.initial());
         states
     }
@@ -137,6 +144,7 @@ impl<'m, M: Model> States<'m, M> {
         match self.numbers.entry(state) {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(place) => {
+                self.heap_bytes += 2 * self.model.heap_bytes(place.key());
                 self.states.push(place.key().clone());
                 *place.insert(next)
             }
@@ -168,7 +176,7 @@ where
     }
 
     fn bytes(&self) -> usize {
-        self.states.len() * (2 * size_of::<M::State>() + 16)
+        (self.states.len() + self.numbers.capacity()) * (size_of::<M::State>() + 8) + self.heap_bytes
     }
 }
 

@@ -11,10 +11,12 @@ use std::{
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     thread,
-    time::Instant,
 };
 
-use crate::{Options, Why, search::Outcome};
+use crate::{
+    Options, Why,
+    search::{Outcome, pace::run_while},
+};
 
 /// A search, whatever its model and its mask.
 pub(crate) trait AnySearch: Send {
@@ -70,23 +72,21 @@ pub(crate) trait Cases<'a>: Sync {
 const FIRST_TURN: u64 = 5_000;
 /// Only a turn of more steps than this adds a second search, because a shorter one is over before a thread has started.
 const RIVALS_FROM: u64 = 20_000;
-/// A search checks its time and memory after this many steps.
-const SLICE: u64 = 1_000;
 
 pub(crate) fn decide<'a, C: Cases<'a>>(cases: &'a C, options: &Options) -> Decision<C::Refutation> {
     let objects = (0..cases.count()).map(|_| Mutex::new(None)).collect::<Vec<_>>();
     let bytes = (0..cases.count()).map(|_| Default::default()).collect::<Vec<_>>();
-    let round = Round { cases, options, since: Instant::now(), objects, bytes };
+    let round = Round { cases, options, objects, bytes, total_bytes: AtomicUsize::new(0) };
     round.decide()
 }
 
 struct Round<'a, 'o, C: Cases<'a>> {
     cases: &'a C,
     options: &'o Options,
-    since: Instant,
     objects: Vec<Mutex<Option<Progress<'a, C::Refutation>>>>,
     /// The memory that each search of each object uses.
     bytes: Vec<[AtomicUsize; 2]>,
+    total_bytes: AtomicUsize,
 }
 
 impl<'a, C: Cases<'a>> Round<'a, '_, C> {
@@ -187,7 +187,9 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
         match progress {
             Progress::Refuted(_) => Err(Halt::Refuted(object)),
             Progress::Found(_) => {
-                self.bytes[object].iter().for_each(|bytes| bytes.store(0, Ordering::Relaxed));
+                for account in &self.bytes[object] {
+                    self.book(account, 0);
+                }
                 Ok(())
             }
             Progress::Searching(_) => Ok(()),
@@ -241,33 +243,19 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
         is_decided: &AtomicBool,
     ) -> (Result<Option<Outcome>, Halt>, u64) {
         let since = search.steps();
-        while search.steps() - since < turn.steps && !is_decided.load(Ordering::Relaxed) {
-            let left = turn.steps - (search.steps() - since);
-            let outcome = search.run(left.min(SLICE));
-            if outcome != Outcome::OutOfSteps {
-                return (Ok(Some(outcome)), search.steps() - since);
-            }
-            self.bytes[object][place].store(search.bytes(), Ordering::Relaxed);
-            if let Err(why) = self.within_bounds() {
-                return (Err(Halt::Bound(why)), search.steps() - since);
-            }
-            if turn.is_over(object) {
-                break;
-            }
-        }
-        (Ok(None), search.steps() - since)
+        let mut bound = None;
+        let outcome = run_while(search, turn.steps, &mut |bytes| {
+            bound = self.options.exceeded(self.book(&self.bytes[object][place], bytes));
+            bound.is_none() && !turn.is_over(object) && !is_decided.load(Ordering::Relaxed)
+        });
+        let outcome = Some(outcome).filter(|outcome| *outcome != Outcome::OutOfSteps);
+        (bound.map_or(Ok(outcome), |why| Err(Halt::Bound(why))), search.steps() - since)
     }
 
-    fn within_bounds(&self) -> Result<(), Why> {
-        if let Some(limit) = self.options.memory
-            && self.bytes.iter().flatten().map(|bytes| bytes.load(Ordering::Relaxed)).sum::<usize>() > limit
-        {
-            return Err(Why::Memory(limit));
-        }
-        match self.options.timeout {
-            Some(limit) if self.since.elapsed() >= limit => Err(Why::Time(limit)),
-            _ => Ok(()),
-        }
+    /// Notes how many bytes one search holds, and returns how many all hold together.
+    fn book(&self, account: &AtomicUsize, bytes: usize) -> usize {
+        let change = bytes.wrapping_sub(account.swap(bytes, Ordering::Relaxed));
+        self.total_bytes.fetch_add(change, Ordering::Relaxed).wrapping_add(change)
     }
 
     fn unknown(self, why: Why) -> Decision<C::Refutation> {

@@ -7,6 +7,7 @@ use super::{
     registers,
     versions::{List, Versions},
 };
+use crate::Options;
 
 /// How much of each other transactions may see. Each level proscribes what the one before does, and more.
 ///
@@ -182,8 +183,15 @@ pub fn check(history: &TransactionHistory) -> Report {
 
 /// Like [`check`], but what is still searched for at the deadline stays open. Only transactions on registers need a search.
 pub fn check_until(history: &TransactionHistory, deadline: Option<Instant>) -> Report {
+    let mut options = Options::default();
+    options.timeout = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+    check_within(history, &options)
+}
+
+/// Like [`check_until`], with the time and the memory of `options`.
+pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
     if history.has_registers() {
-        return registers::check(history, deadline);
+        return registers::check(history, &options.started());
     }
     let mut versions = Versions::of(history);
     let mut anomalies = versions.anomalies_of_reads();

@@ -8,24 +8,23 @@ mod order;
 mod reads;
 mod search;
 
-use std::time::Instant;
-
 use super::{
     Anomaly, AnomalyKind, Level, Model, Order, Report, TransactionHistory, Verdict, model::least_level,
 };
+use crate::Options;
 use order::Found;
 use reads::Registers;
 
-pub(super) fn check(history: &TransactionHistory, deadline: Option<Instant>) -> Report {
+pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     let registers = Registers::of(history);
     let mut judged = Judged { anomalies: registers.anomalies(), verdicts: Vec::new() };
-    let strict = search::in_real_time(history, registers.is_ambiguous);
+    let strict = search::in_real_time(history, registers.is_ambiguous, options);
     if strict == search::Found::Order && judged.anomalies.is_empty() {
         judged.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();
     } else if registers.is_ambiguous {
-        judged.by_search(history, strict);
+        judged.by_search(history, strict, options);
     } else {
-        judged.by_order(&registers, deadline);
+        judged.by_order(&registers, options);
     }
     let Judged { mut anomalies, verdicts } = judged;
     anomalies.sort_by_key(|anomaly| anomaly.kind);
@@ -47,11 +46,11 @@ impl Judged {
     }
 
     /// From the weakest model on.
-    fn by_order(&mut self, registers: &Registers<'_>, deadline: Option<Instant>) {
+    fn by_order(&mut self, registers: &Registers<'_>, options: &Options) {
         for model in Model::all() {
             let verdict = match self.against(model) {
                 Some(violated) => violated,
-                None => match order::find(registers, model, deadline) {
+                None => match order::find(registers, model, options) {
                     Found::Order => Verdict::Holds,
                     Found::Unknown => Verdict::NoAnomalyFound,
                     Found::Cycle(anomaly) => {
@@ -66,8 +65,8 @@ impl Judged {
         }
     }
 
-    fn by_search(&mut self, history: &TransactionHistory, strict: search::Found) {
-        let some = search::in_any_order(history);
+    fn by_search(&mut self, history: &TransactionHistory, strict: search::Found, options: &Options) {
+        let some = search::in_any_order(history, options);
         for (order, found) in [(Order::Data, &some), (Order::RealTime, &strict)] {
             if let search::Found::None(transactions) = found
                 && self.against(Model { level: Level::Serializable, order }).is_none()

@@ -6,6 +6,7 @@ mod custom;
 mod html;
 mod jepsen;
 mod known;
+mod limits;
 mod logs;
 mod malformed;
 mod monitor;

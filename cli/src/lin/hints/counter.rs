@@ -25,6 +25,9 @@ pub(super) fn of(
 
 /// Whether a history is linearizable with other operations in place of its own.
 fn holds(history: &History, options: &Options, other: fn(Operation) -> Option<Operation>) -> bool {
+    if !options.has_time() {
+        return false;
+    }
     let Some(operations) = history.operations().map(other).collect::<Option<Vec<_>>>() else { return false };
     let mut builder = HistoryBuilder::default().data_type(DataType::Counter);
     let is_history = operations.into_iter().try_for_each(|operation| builder.push(operation)).is_ok();
@@ -69,7 +72,7 @@ fn start(history: &History, violation: &Violation, options: &Options) -> Option<
         let started = object.starting_with(*start).ok();
         started.is_some_and(|started| is_linearizable(&started, options))
     };
-    if let Some(start) = starts.iter().copied().find(fits) {
+    if let Some(start) = starts.iter().copied().take_while(|_| options.has_time()).find(fits) {
         let whole = history.starting_with(start).ok()?;
         return Some(if is_linearizable(&whole, options) {
             format!("; if it has {start} at first, say --initial {start}")
@@ -79,7 +82,7 @@ fn start(history: &History, violation: &Violation, options: &Options) -> Option<
             )
         });
     }
-    let start = starts.first()?;
+    let start = starts.first().filter(|_| options.has_time())?;
     match check(&object.starting_with(*start).ok()?, options) {
         Verdict::NotLinearizable(other) => Some(format!("; nor if it has {start} at first: {other}")),
         _ => None,

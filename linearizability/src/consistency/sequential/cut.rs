@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Bounds, Decision, Time, decide, facts};
 use crate::{
-    History, Options,
+    History,
     function::Function,
     history::{Answer, Class},
     symbol::Symbol,
@@ -21,7 +21,7 @@ const COST: usize = 100;
 pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> {
     let mut kept = (0..history.len()).collect::<Vec<_>>();
     let mut checks = 0;
-    loop {
+    'cutting: loop {
         let before = kept.len();
         let mut left = removable(history, &kept);
         let mut chunk = left.len().div_ceil(2).max(1);
@@ -31,8 +31,10 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
                 let gone = part.iter().flatten().copied().collect::<BTreeSet<_>>();
                 let rest = kept.iter().copied().filter(|number| !gone.contains(number)).collect::<Vec<_>>();
                 checks += 1;
-                let is_over = checks > CHECKS || bounds.spend(COST * rest.len()).is_some();
-                if is_over || rest.len() == kept.len() || !is_refuted(history, &rest, time) {
+                if checks > CHECKS || bounds.spend(COST * rest.len()).is_some() {
+                    break 'cutting;
+                }
+                if rest.len() == kept.len() || !is_refuted(history, &rest, time, bounds) {
                     survivors.extend(part.iter().cloned());
                 } else {
                     kept = rest;
@@ -44,7 +46,7 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
             left = survivors;
             chunk = (chunk / 2).max(1);
         }
-        if kept.len() == before || checks > CHECKS {
+        if kept.len() == before {
             break;
         }
     }
@@ -52,8 +54,8 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
     kept
 }
 
-fn is_refuted(history: &History, kept: &[usize], time: Time) -> bool {
-    let bounds = Bounds::new(&Options::default().steps(STEPS));
+fn is_refuted(history: &History, kept: &[usize], time: Time, bounds: &Bounds) -> bool {
+    let bounds = Bounds::new(&bounds.options.clone().steps(STEPS));
     let rest = history.restricted_to(kept);
     let facts = facts::of(&rest, time);
     matches!(decide(&rest, facts.as_ref(), time, &[], &bounds), Decision::Exhausted | Decision::Cycle(_))

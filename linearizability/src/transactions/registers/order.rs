@@ -7,12 +7,15 @@
 //!
 //! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). For it, each transaction has a
 //! second node, where an `rw` ends and from which none goes on.
-use std::{cmp::Reverse, collections::BinaryHeap, time::Instant};
+use std::{cmp::Reverse, collections::BinaryHeap};
 
 use super::{has_snapshots, reads::Registers};
-use crate::transactions::{
-    Anomaly, AnomalyKind, Dependency, Edge, Held, Level, Model, Name, Order, Status, cycles::kind_of,
-    graph::Kinds, model::least_level,
+use crate::{
+    Options,
+    transactions::{
+        Anomaly, AnomalyKind, Dependency, Edge, Held, Level, Model, Name, Order, Status, cycles::kind_of,
+        graph::Kinds, model::least_level,
+    },
 };
 
 pub(super) enum Found {
@@ -52,16 +55,19 @@ const WORK: usize = 12_000_000;
 /// The bounds of a search, and how much of them is left.
 struct Patience {
     tries: usize,
-    deadline: Option<Instant>,
+    options: Options,
 }
 
 impl Patience {
     fn is_over(&self) -> bool {
-        self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+        !self.options.has_time()
     }
 }
 
-pub(super) fn find(registers: &Registers<'_>, model: Model, deadline: Option<Instant>) -> Found {
+pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -> Found {
+    if !options.has_time() {
+        return Found::Unknown;
+    }
     let graph = Precedence::new(registers, model);
     if graph.in_turn(&registers.moments[0]).is_none() {
         return Found::Cycle(graph.cycle());
@@ -72,7 +78,7 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, deadline: Option<Ins
     }
     let count = |versions: usize| versions * versions.saturating_sub(1) / 2;
     let count = registers.keys.iter().map(|key| count(key.versions.len())).sum::<usize>();
-    if count > PAIRS {
+    if count > PAIRS || options.exceeded(count * size_of::<Pair>()).is_some() {
         return Found::Unknown;
     }
     let pairs = (0..).zip(&registers.keys).flat_map(|(key, register)| {
@@ -80,7 +86,10 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, deadline: Option<Ins
         (0..versions)
             .flat_map(move |one| (one + 1..versions).map(move |other| Pair { key, versions: [one, other] }))
     });
-    match graph.decide(pairs.collect(), &mut Patience { tries: TRIES.min(WORK / count.max(1)), deadline }) {
+    match graph.decide(
+        pairs.collect(),
+        &mut Patience { tries: TRIES.min(WORK / count.max(1)), options: options.clone() },
+    ) {
         Ok(()) => Found::Order,
         Err(Failure::TooLong) => Found::Unknown,
         Err(Failure::Cycle(anomaly)) => Found::Cycle(named_for(*anomaly, model)),

@@ -27,18 +27,18 @@ const STEPS: u64 = 2_000_000;
 const MEMORY: usize = 1 << 30;
 
 /// An order that explains all reads and keeps real time.
-pub(super) fn in_real_time(history: &TransactionHistory, explain: bool) -> Found {
-    find(history, explain, |call, returned| (call, returned))
+pub(super) fn in_real_time(history: &TransactionHistory, explain: bool, options: &Options) -> Found {
+    find(history, options.clone().explain(explain), |call, returned| (call, returned))
 }
 
 /// An order that explains all reads.
-pub(super) fn in_any_order(history: &TransactionHistory) -> Found {
-    find(history, true, |_, returned| (0, returned.map(|_| 1)))
+pub(super) fn in_any_order(history: &TransactionHistory, options: &Options) -> Found {
+    find(history, options.clone().explain(true), |_, returned| (0, returned.map(|_| 1)))
 }
 
 fn find(
     history: &TransactionHistory,
-    explain: bool,
+    options: Options,
     time: impl Fn(u64, Option<u64>) -> (u64, Option<u64>),
 ) -> Found {
     let mut keys = FastMap::<&Value, u32>::default();
@@ -75,7 +75,8 @@ fn find(
         calls.push(Call { client: u64::from(number), call, op: Steps(steps.into()), returned });
     }
     let store = Store { keys: keys.len() };
-    let options = Options::default().steps(STEPS).memory(MEMORY).explain(explain);
+    let memory = options.memory.unwrap_or(MEMORY).min(MEMORY);
+    let options = options.steps(STEPS).memory(memory);
     match check_model(&store, &calls, &options) {
         Ok(crate::Verdict::Linearizable { .. }) => Found::Order,
         Ok(crate::Verdict::NotLinearizable(violation)) => {
@@ -118,6 +119,11 @@ impl Model for Store {
             }
         }
         next.push(after);
+    }
+
+    fn heap_bytes(&self, state: &Memory) -> usize {
+        // The search holds each state twice, and both share the rows.
+        usize::midpoint(size_of_val(&*state.rows), ROW * size_of::<u32>())
     }
 
     fn is_read_only(&self, op: &Steps, _: Option<&()>) -> bool {

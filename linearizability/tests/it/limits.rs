@@ -1,0 +1,104 @@
+//! Bounds on time and memory hold in every part of a check. Work is counted, and not timed.
+use std::{
+    sync::atomic::{AtomicUsize, Ordering},
+    time::Duration,
+};
+
+use synod_linearizability::{
+    Call, Consistency, DataType, History, Model, Op, Operation, Options, Output, Verdict, Why, check,
+    check_consistency, check_model,
+    consistency::{Judgement, weaker_models},
+    generate::{Workload, unique_operations},
+};
+
+/// A sum that counts its steps, and claims that each state is large. Adding 0 reads it.
+#[derive(Default)]
+struct Heavy {
+    steps: AtomicUsize,
+}
+
+const STATE_BYTES: usize = 100_000;
+
+impl Model for Heavy {
+    type Op = u64;
+    type Output = u64;
+    type State = u64;
+
+    fn initial(&self) -> u64 {
+        0
+    }
+
+    fn step(&self, sum: &u64, amount: &u64, told: Option<&u64>, next: &mut Vec<u64>) {
+        self.steps.fetch_add(1, Ordering::Relaxed);
+        next.extend(Some(sum + amount).filter(|sum| told.is_none_or(|told| told == sum)));
+    }
+
+    fn is_read_only(&self, amount: &u64, _: Option<&u64>) -> bool {
+        *amount == 0
+    }
+
+    fn heap_bytes(&self, _: &u64) -> usize {
+        STATE_BYTES
+    }
+}
+
+/// One client adds these amounts and is told these sums.
+fn calls(told: impl Iterator<Item = (u64, u64)>) -> Vec<Call<u64, u64>> {
+    let call =
+        |(at, (op, sum)): (u64, _)| Call { client: 0, call: 2 * at, op, returned: Some((2 * at + 1, sum)) };
+    (0..).zip(told).map(call).collect()
+}
+
+#[test]
+fn a_search_with_large_states_stops_close_to_its_memory() {
+    // A search holds each state twice.
+    let (model, memory) = (Heavy::default(), 200 * 2 * STATE_BYTES);
+    let calls = calls((1..2_000).map(|sum| (1, sum)));
+    let verdict = check_model(&model, &calls, &Options::default().memory(memory)).unwrap();
+    assert!(matches!(verdict, Verdict::Unknown { why: Why::Memory(_), .. }));
+    assert!((190..220).contains(&model.steps.into_inner()));
+}
+
+#[test]
+fn what_a_queue_holds_counts_as_memory() {
+    let load = Workload { clients: 1, operations: 1_000, ..Workload::default() };
+    let history = load.linearizable(DataType::Queue, |_, _| Op::Enq(1.into()));
+    let verdict = check(&history, &Options::default().memory(2_000_000));
+    assert!(matches!(verdict, Verdict::Unknown { why: Why::Memory(_), .. }));
+}
+
+#[test]
+fn a_violation_is_not_cut_down_when_the_time_is_over() {
+    let calls = calls((0..20).map(|_| (0, 0)).chain([(0, 1)]));
+    let length = |options: Options| match check_model(&Heavy::default(), &calls, &options).unwrap() {
+        Verdict::NotLinearizable(violation) => violation.counterexample.len(),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(length(Options::default()), 1);
+    assert_eq!(length(Options::default().timeout(Duration::ZERO)), 21);
+}
+
+#[test]
+fn session_guarantees_keep_to_the_memory() {
+    let load = Workload { clients: 20, operations: 1_000, ..Workload::default() };
+    let history = load.linearizable(DataType::Register, unique_operations(DataType::Register));
+    for model in [Consistency::MonotonicWrites, Consistency::WritesFollowReads] {
+        assert!(check_consistency(&history, model, &Options::default()).holds());
+        let bounded = check_consistency(&history, model, &Options::default().memory(10_000));
+        assert_eq!(bounded, Judgement::Unknown(Why::Memory(10_000)));
+    }
+}
+
+#[test]
+fn a_model_that_costs_too_much_is_violated_if_a_weaker_one_is() {
+    let write =
+        |client: u32| Operation::called(client.into(), 0, Op::Write(client.into())).returned(1, Output::Null);
+    let miss = Operation::called(0, 2, Op::Read).returned(3, Output::Null);
+    let history = History::new((0..1_000).map(write).chain([miss])).unwrap();
+    let options = Options::default().steps(100);
+    assert_eq!(
+        check_consistency(&history, Consistency::Causal, &options),
+        Judgement::Unknown(Why::Steps(100))
+    );
+    assert!(matches!(weaker_models(&history, &options)[1], (Consistency::Causal, Judgement::Violated(_))));
+}
