@@ -3,7 +3,10 @@
 //! Lanes per client, an interval per operation, the moment at which each takes place, the operation that got
 //! stuck. The page draws only what is in its window, so that 100,000 operations open as quickly as ten, and it
 //! loads nothing from anywhere.
-use std::{collections::BTreeMap, io};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 
 use serde::Serialize;
 
@@ -18,6 +21,8 @@ struct Page<'a> {
     stuck: Option<usize>,
     /// The few operations that contradict each other, the stuck one among them.
     counterexample: Vec<usize>,
+    /// The operations that are drawn together above the lanes; see [`together`].
+    together: Vec<(usize, usize, usize)>,
     /// As the file calls them, in the order of the lanes.
     clients: Vec<String>,
     keys: Vec<String>,
@@ -136,21 +141,56 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict) -> Page<'a> {
         )
     };
     let mut operations: Vec<usize> = (0..history.len()).collect();
-    operations.sort_by_key(|&number| (history.operation(number).call, number));
-    let shown = |wanted: &usize| operations.iter().position(|number| number == wanted);
+    operations.sort_by_cached_key(|&number| (history.operation(number).call, number));
+    let places = operations.iter().copied().zip(0..).collect::<BTreeMap<usize, usize>>();
+    let shown = |number: &usize| places.get(number).copied();
     let (stuck, counterexample) = match verdict {
         Verdict::NotLinearizable(violation) => {
             (shown(&violation.stuck), violation.counterexample.iter().filter_map(shown).collect())
         }
         _ => (None, Vec::new()),
     };
-    let operations = operations.into_iter().map(row).collect();
+    let operations = operations.into_iter().map(row).collect::<Vec<_>>();
+    let together = stuck.map_or_else(Vec::new, |stuck| together(&operations, &counterexample, stuck));
     let mut labels = vec![String::new(); keys.len()];
     for (label, place) in &keys {
         labels[*place].clone_from(label);
     }
     let clients = clients.into_iter().map(|client| history.client_name(client)).collect();
-    Page { title, verdict: word, reason, stuck, counterexample, clients, keys: labels, times, operations }
+    Page {
+        title,
+        verdict: word,
+        reason,
+        stuck,
+        counterexample,
+        together,
+        clients,
+        keys: labels,
+        times,
+        operations,
+    }
+}
+
+/// Of a long counterexample, so many operations around the stuck one are drawn together.
+const TOGETHER: usize = 20;
+
+/// The operations of a counterexample, each with the ranks of its call and its return among their times. Ranks keep what came before
+/// what, and drop the distances, so that operations that are hours apart fit into one picture.
+fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
+    let mut shown = counterexample.to_vec();
+    shown.sort_by_key(|place| place.abs_diff(stuck));
+    shown.truncate(TOGETHER);
+    shown.sort_unstable();
+    let ends = |place: usize| {
+        let (_, _, call, returned, ..) = rows[place];
+        [call, returned.unwrap_or(u64::MAX)]
+    };
+    let times = shown.iter().flat_map(|&place| ends(place)).collect::<BTreeSet<_>>();
+    let ranked = |place: usize| {
+        let [call, returned] = ends(place).map(|time| times.range(..time).count());
+        (place, call, returned)
+    };
+    shown.into_iter().map(ranked).collect()
 }
 
 /// When each ordered operation takes place: as early as the order allows.

@@ -145,6 +145,30 @@ function list() {
   }
 }
 
+// The operations that contradict each other may be far apart in time and in lanes, so they also get a picture of their own.
+function listTogether() {
+  const table = $('together'), ranks = 1 + Math.max(...data.together.map(([, , end]) => end));
+  table.hidden = data.together.length < 2;
+  table.caption.textContent = data.together.length < contradiction.length
+    ? `${data.together.length} of the ${contradiction.length} operations that contradict each other`
+    : 'The operations that contradict each other';
+  for (const [number, begin, end] of data.together) {
+    const it = operations[number], row = table.tBodies[0].insertRow(), isStuck = number === data.stuck;
+    row.className = isStuck ? 'stuck' : '';
+    const button = row.insertCell().appendChild(document.createElement('button'));
+    button.textContent = it.line;
+    button.title = 'show it in its lane';
+    button.onclick = () => { around(it); choose(it, true); };
+    const text = it.text.length > 80 ? `${it.text.slice(0, 79)}…` : it.text;
+    for (const cell of [data.clients[it.lane], isStuck ? `✗ ${text}` : text, ...timesOf(it).slice(0, 2)]) {
+      row.insertCell().textContent = cell;
+    }
+    const interval = row.insertCell().appendChild(document.createElement('div'));
+    interval.style.marginLeft = `${100 * begin / ranks}%`;
+    interval.style.width = `${100 * (end - begin + 0.8) / ranks}%`;
+  }
+}
+
 function show(begin, end) {
   const span = Math.min(Math.max(end - begin, 2), last * 1.02);
   from = Math.max(-0.01 * last, Math.min(begin, last * 1.01 - span));
@@ -243,8 +267,9 @@ $('verdict').className = data.stuck === null ? '' : 'bad';
 if (data.stuck !== null) {
   const stuck = operations[data.stuck];
   $('to-stuck').hidden = false;
-  const ends = contradiction.map((it) => it.end ?? it.call);
-  const first = Math.min(...contradiction.map((it) => it.call)), end = Math.max(...ends);
+  const first = contradiction.reduce((least, it) => Math.min(least, it.call), last);
+  const end = contradiction.reduce((most, it) => Math.max(most, it.end ?? it.call), 0);
+  listTogether();
   $('to-stuck').onclick = () => { around(stuck); choose(stuck, true); };
   $('to-contradiction').hidden = false;
   $('to-contradiction').textContent = `the ${contradiction.length} operations that contradict each other`;

@@ -78,3 +78,14 @@ fn it_stands_alone_and_is_the_same_each_time() {
     }
     assert!(matches!(check(&history, &Options::default()), Verdict::Linearizable { .. }));
 }
+
+#[test]
+fn operations_that_contradict_each_other_stand_together_however_far_apart() {
+    let write = Operation::called(0, 0, Op::Write(3.into())).returned(1, Output::Null);
+    let read = |at: u64| {
+        Operation::called(at, at << 20, Op::Read)
+            .returned((at << 20) + 1, Output::from((at < 500).then(|| 3.into())))
+    };
+    let history = History::new([write].into_iter().chain((1..=500).map(read))).expect("a history");
+    assert_eq!(data(&page(&history))["together"], serde_json::json!([[0, 0, 1], [500, 2, 3]]));
+}
