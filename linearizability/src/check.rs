@@ -1,21 +1,25 @@
-//! The check of a history: its objects one by one, and the answer for all of them.
+//! The check of a history. It is a ladder, and each rung decides what it can:
+//!
+//! 1. [`constant`]: objects that are only read.
+//! 2. [`ties`]: a client that calls at the time of its last answer gets finer times, and then the rungs below.
+//! 3. [`fast`]: a shortcut without a search, where no value was put in twice. From here on each object is judged by itself.
+//! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were written once.
+//! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
 use crate::{
-    History, Options, Verdict,
+    History, Options, Verdict, Violation, Why,
     blocks::{self, Begun},
     constant,
     explain::{first, prefix_before, unexplained},
     fast::{self, Operations, Shortcut},
-    function::Function,
-    hash::FastSet,
-    history::{Answer, Class, Packed},
     model::AnyObject,
     objects::{self, Object},
+    refutation::{Refutation, called_by},
     search::{
         Sequence,
         start::{Problem, searches},
         turns::{self, AnySearch, Cases, Decision, Progress},
     },
-    ties,
+    specialized, ties,
 };
 
 /// Is this history linearizable?
@@ -24,13 +28,39 @@ pub fn check(history: &History, options: &Options) -> Verdict {
     if history.is_constant() {
         return constant::check(history);
     }
-    if history.has_ties() { ties::check(history, options) } else { check_as_timed(history, options) }
+    if history.has_ties() {
+        return ties::check(history, options);
+    }
+    check_as_timed(history, options)
+}
+
+/// The rungs for one object.
+fn begin<'a>(objects: &'a Objects<'a>, number: usize) -> Progress<'a, Refutation> {
+    let (history, object) = (objects.history, &objects.objects[number]);
+    match fast::judge(history, object) {
+        Shortcut::Order(order) => return Progress::Found(order),
+        Shortcut::Core(core) => return Progress::Refuted(Refutation::of(core)),
+        Shortcut::DoesNotApply => {}
+    }
+    let problem = move || objects.problem(number);
+    if history.data_type().is_register() {
+        match blocks::begin(history, object, Box::new(move || problem().search(Sequence::EarliestReturn))) {
+            Some(Begun::Searching(search)) => return Progress::Searching(vec![search]),
+            Some(Begun::Refuted(core)) => return Progress::Refuted(Refutation::of(core)),
+            None => {}
+        }
+    }
+    let mut searches = searches(problem);
+    let first = specialized::backed(searches.remove(0), Operations::of(history, object));
+    searches.insert(0, first);
+    Progress::Searching(searches)
 }
 
 /// Checks a history by its times alone: ties are ignored, and equal times count as concurrent.
 pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
     let objects = Objects::of(history);
-    match turns::decide(&objects, options) {
+    let (decision, steps) = turns::decide(&objects, options);
+    match decision {
         Decision::Found(orders) => {
             let call = |number: u32| history.packed()[number as usize].call;
             Verdict::Linearizable { order: objects::merged(&objects.objects, &orders, call) }
@@ -39,7 +69,7 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
             let object = &objects.objects[object];
             let found = unexplained(history, object, refutation);
             Verdict::NotLinearizable(Box::new(match options.explain {
-                true => first::violation(history, object, found.counterexample, options),
+                true => first::violation(history, object, found, steps, options),
                 false => found,
             }))
         }
@@ -61,13 +91,18 @@ pub(crate) fn linearization(history: &History, options: &Options) -> Option<Vec<
     }
 }
 
-impl Refutation {
-    /// Makes a refutation from operations without a linearization. The last one counts as stuck, because only a search could tell exactly.
-    pub(crate) fn of(mut core: Vec<u32>) -> Self {
-        let stuck = *core.last().expect("nothing at all is linearizable");
-        core.sort_unstable();
-        Refutation { core, stuck, states: Vec::new() }
-    }
+/// The unexplained violation of a history by its times alone, if it has one, or the bound that was met; and the steps that this took.
+pub(crate) fn refute(history: &History, options: &Options) -> (Result<Option<Violation>, Why>, u64) {
+    let objects = Objects::of(history);
+    let (decision, steps) = turns::decide(&objects, options);
+    let found = match decision {
+        Decision::Found(_) => Ok(None),
+        Decision::Refuted { object, refutation } => {
+            Ok(Some(unexplained(history, &objects.objects[object], refutation)))
+        }
+        Decision::Unknown { why, .. } => Err(why),
+    };
+    (found, steps)
 }
 
 /// The objects of a history, with their model.
@@ -77,64 +112,13 @@ struct Objects<'a> {
     objects: Vec<Object>,
 }
 
-/// What is known of an object that has no linearization.
-pub(crate) struct Refutation {
-    /// Operations that have no linearization, numbered within the object, in the order of their calls.
-    pub(crate) core: Vec<u32>,
-    /// The one of them that a search could not get past, and the states in which it was tried.
-    pub(crate) stuck: u32,
-    pub(crate) states: Vec<String>,
-}
-
 impl<'a> Objects<'a> {
     fn of(history: &'a History) -> Self {
         Objects { history, model: history.model(), objects: objects::split(history) }
     }
 
-    /// The operations that were called before `stuck` returned. One that returned later may have seen later operations, which are missing
-    /// here. So it is left out if it changes nothing, or if it found a value that nobody had put there by then.
-    fn called_by(&self, object: usize, stuck: u32) -> Vec<u32> {
-        let operations = Operations::of(self.history, &self.objects[object]);
-        let end = operations.get(stuck).returned;
-        let called = operations.iter().take_while(|(_, operation)| operation.call <= end);
-        let mut put = FastSet::from_iter([self.history.initial_symbol()]);
-        for (_, Packed { class, .. }) in called.clone() {
-            match class.function {
-                // Appends and increments make values that no operation names, so nothing can be left out.
-                function if function == Function::Append || function.counts() => {
-                    return called.map(|(local, _)| local).collect();
-                }
-                Function::Cas => put.insert(class.arguments[1]),
-                _ => put.insert(class.arguments[0]),
-            };
-        }
-        let found = |class: &Class| match (class.function, class.answer) {
-            (Function::Cas, _) => Some(class.arguments[0]),
-            (Function::Deq | Function::Pop | Function::DeleteMin, Answer::Value(taken)) => Some(taken),
-            _ => None,
-        };
-        let may_matter = |(_, operation): &(u32, &Packed)| {
-            let is_late = operation.returned > end && !operation.is_open();
-            let class = &operation.class;
-            !is_late || !class.only_reads() && found(class).is_none_or(|found| put.contains(&found))
-        };
-        called.filter(may_matter).map(|(local, _)| local).collect()
-    }
-
     fn problem(&self, object: usize) -> Problem<'_> {
         self.objects[object].task(self.history).problem(&self.model)
-    }
-
-    fn begin_search(&'a self, object: usize) -> Progress<'a, Refutation> {
-        let plain = move || self.problem(object).search(Sequence::EarliestReturn);
-        if self.history.data_type().is_register() {
-            match blocks::begin(self.history, &self.objects[object], Box::new(plain)) {
-                Some(Begun::Searching(search)) => return Progress::Searching(vec![search]),
-                Some(Begun::Refuted(core)) => return Progress::Refuted(Refutation::of(core)),
-                None => {}
-            }
-        }
-        Progress::Searching(searches(move || self.problem(object)))
     }
 }
 
@@ -154,11 +138,7 @@ impl<'a> Cases<'a> for Objects<'a> {
     }
 
     fn begin(&'a self, object: usize) -> Progress<'a, Refutation> {
-        match fast::judge(self.history, &self.objects[object]) {
-            Shortcut::Order(order) => Progress::Found(order),
-            Shortcut::Core(core) => Progress::Refuted(Refutation::of(core)),
-            Shortcut::DoesNotApply => self.begin_search(object),
-        }
+        begin(self, object)
     }
 
     fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
@@ -167,9 +147,9 @@ impl<'a> Cases<'a> for Objects<'a> {
 
     fn refuted(&self, object: usize, search: &dyn AnySearch) -> Refutation {
         let stuck = search.stuck().expect("an exhausted search stopped at a return");
-        if let Some(core) = search.core() {
-            return Refutation { core, stuck, states: search.states_when_stuck() };
-        }
-        Refutation { core: self.called_by(object, stuck), stuck, states: search.states_when_stuck() }
+        let core = search
+            .core()
+            .unwrap_or_else(|| called_by(Operations::of(self.history, &self.objects[object]), stuck));
+        Refutation { core, stuck, states: search.states_when_stuck() }
     }
 }

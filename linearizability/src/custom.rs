@@ -6,10 +6,10 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
     HistoryError, Model, Options, OrderError, Verdict, Violation, Why,
-    check::Refutation,
     consistency::{CustomOp, search_in_time},
     hash::FastMap,
     objects::merged,
+    refutation::Refutation,
     search::{
         Outcome, Sequence,
         pace::run_within,
@@ -114,7 +114,7 @@ where
     fn check_as_timed(&self, options: &Options) -> Verdict {
         let (model, calls) = (self.model, &*self.calls);
         let custom = Custom { model, calls, objects: split(model, calls) };
-        match turns::decide(&custom, options) {
+        match turns::decide(&custom, options).0 {
             Decision::Found(orders) => {
                 let call = |number: u32| calls[number as usize].call;
                 Verdict::Linearizable { order: merged(&custom.objects, &orders, call) }

@@ -19,7 +19,12 @@ mod unanswered;
 #[cfg(test)]
 mod tests;
 
-use crate::{DataType, History, history::Packed, objects::Object};
+use crate::{
+    DataType, History,
+    history::Packed,
+    objects::Object,
+    search::window::{Event, Interval, events_of},
+};
 
 /// What a polynomial path found. Operations are numbered within their object.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +58,16 @@ impl<'a> Operations<'a> {
         &self.packed[self.numbers[local as usize] as usize]
     }
 
+    /// The calls and returns, in the order of their times.
+    pub(crate) fn events(self) -> Vec<Event> {
+        let interval = |(_, it): (u32, &Packed)| Interval {
+            call: it.call,
+            returned: (!it.is_open()).then_some(it.returned),
+            class: 0,
+        };
+        events_of(&self.iter().map(interval).collect::<Vec<_>>())
+    }
+
     pub(crate) fn iter(self) -> impl Iterator<Item = (u32, &'a Packed)> + Clone {
         let packed = self.packed;
         (0..).zip(self.numbers).map(move |(local, &number)| (local, &packed[number as usize]))
@@ -80,10 +95,12 @@ pub(crate) fn judge(history: &History, object: &Object) -> Shortcut {
         DataType::PriorityQueue => priority_queue::judge(operations),
         DataType::AppendLog => log::judge(operations),
         DataType::Set if !history.is_split_by_element() => set::judge(operations),
-        // An element of a set is in or out and a counter's increments are alike, so that the search has next
-        // to nothing to choose; a bank's transfers are not understood by anything simpler.
-        DataType::Set | DataType::Counter | DataType::Bank => Shortcut::DoesNotApply,
-        // Only one client at a time has a lock, so that the search has next to nothing to choose.
-        DataType::Lock | DataType::ReentrantLock | DataType::FencedLock => Shortcut::DoesNotApply,
+        // These types need a search, and have one of their own in `specialized`.
+        DataType::Set
+        | DataType::Counter
+        | DataType::Bank
+        | DataType::Lock
+        | DataType::ReentrantLock
+        | DataType::FencedLock => Shortcut::DoesNotApply,
     }
 }

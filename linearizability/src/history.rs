@@ -194,6 +194,17 @@ impl History {
         self
     }
 
+    /// The same history of a set, where each read of the whole set asks only whether it contains this element.
+    pub(crate) fn asking_for(mut self, element: Symbol) -> History {
+        for Packed { class, .. } in &mut self.operations {
+            if let Answer::Array(node) = class.answer {
+                class.answer = Answer::Bool(self.interner.arrays().symbols(node).contains(&element));
+                (class.function, class.arguments[0]) = (Function::Contains, element);
+            }
+        }
+        History { is_read_whole: false, ..self }
+    }
+
     /// What an operation is on: a key, and of a set that nobody reads as a whole, one element.
     pub(crate) fn object(&self, number: usize) -> (Symbol, Symbol) {
         let Packed { key, class, .. } = self.operations[number];

@@ -19,8 +19,12 @@ pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds
         Consistency::Causal => bounds.spend_table(facts.events.len(), clients),
         // Each key takes one pass, in which a read joins rows with a column for each writer of that key.
         Consistency::WritesFollowReads => {
-            let columns = facts.writers.iter().map(|writers| writers.len().div_ceil(8).max(1)).sum();
-            bounds.spend(facts.events.len().saturating_mul(columns))
+            let columns = facts.writers.iter().map(|writers| writers.len() / 4).sum();
+            let joins =
+                facts.events.iter().filter(|event| matches!(event.source, Some(Source::Event(_)))).count();
+            bounds.spend(
+                facts.events.len().saturating_mul(facts.writers.len()).max(joins.saturating_mul(columns)),
+            )
         }
         _ => bounds.spend(facts.events.len()),
     };

@@ -7,18 +7,21 @@
 //! An answer that says only that a write took place is never the first wrong one, because the write could have taken place just then. So
 //! a read is named, and not the write that it lacks.
 use crate::{
-    History, Options, Verdict, Violation,
-    check::{Refutation, check_as_timed},
-    explain::{explain, found::mistake},
+    History, Options, Violation,
+    check::refute,
+    explain::{MANY, explain, found::mistake},
     hash::FastMap,
     history::Packed,
     objects::{self, Object},
+    refutation::Refutation,
 };
 
-/// The most steps for the search in the history at one answer. If they are not enough, it counts as right until then.
+/// How many more steps than the verdict the search in the history at one answer may take. If they are not enough, the history counts as
+/// right until then.
 const STEPS: u64 = 300_000;
-/// The most steps for all these searches.
+/// All these searches together may take so many steps, and those of so many verdicts.
 const EFFORT: u64 = 3_000_000;
+const VERDICTS: u64 = 4;
 
 /// When an operation was answered, and its number.
 type Moment = (u64, usize);
@@ -31,21 +34,31 @@ struct Contradiction {
     /// The answer after which they do, if what was answered later is open.
     at: Moment,
     core: Vec<usize>,
+    /// The operation that the check could not get past.
+    stuck: usize,
     /// Whether that answer is certainly the first that is wrong.
     is_first: bool,
 }
 
-/// The violation at the first wrong answer of a history, if these operations on an object contradict each other.
+impl Contradiction {
+    fn new(at: Moment, found: Violation) -> Self {
+        Contradiction { at, core: found.counterexample, stuck: found.stuck, is_first: false }
+    }
+}
+
+/// The violation at the first wrong answer of a history, if a check of so many `steps` has `found` one on this object.
 pub(crate) fn violation(
     history: &History,
     object: &Object,
-    core: Vec<usize>,
+    found: Violation,
+    steps: u64,
     options: &Options,
 ) -> Violation {
-    let mut search = Search { history, options, steps: EFFORT, is_cut_short: false };
+    let (each, steps) = (STEPS.saturating_add(steps), EFFORT.saturating_add(steps.saturating_mul(VERDICTS)));
+    let mut search = Search { history, options, each, steps, is_cut_short: false };
     let everything = (0..history.len()).collect::<Vec<_>>();
     let mut object = object.operations.iter().map(|&number| number as usize).collect::<Vec<_>>();
-    let mut found = search.first(&object, Contradiction { at: END, core, is_first: false });
+    let mut found = search.first(&object, Contradiction::new(END, found));
     while everything.len() > object.len() {
         // Another object may have gone wrong before.
         let before = search.moments(&everything).filter(|moment| *moment < found.at).max();
@@ -67,6 +80,8 @@ pub(crate) fn violation(
 struct Search<'a> {
     history: &'a History,
     options: &'a Options,
+    /// The most steps of one search.
+    each: u64,
     /// What is left of the effort.
     steps: u64,
     /// Whether some check found out nothing because it would have taken too long.
@@ -92,18 +107,18 @@ impl Search<'_> {
         };
         // After so many answers there is an order, and after so many there is none.
         let (mut right, mut wrong) = (0, moments.len());
-        let mut guess = needed(&found.core);
+        // A few operations mostly contradict each other as soon as the last is answered, and many where the search got stuck. So the
+        // strides grow from there, until they leave the range and halving takes over.
+        let guess = if found.core.len() > MANY { needed(&[found.stuck]) } else { needed(&found.core) };
+        let (mut guess, mut stride) = (guess.min(wrong - 1), 1_usize);
         while wrong - right > 1 {
-            let middle = usize::midpoint(right, wrong);
-            let next = if (right + 1..wrong).contains(&guess) { guess } else { middle };
+            let next =
+                if (right + 1..wrong).contains(&guess) { guess } else { usize::midpoint(right, wrong) };
             match self.contradiction(object, moments[next - 1]) {
-                Some(earlier) => {
-                    // Most contradictions are there as soon as their last operation is answered, and not before.
-                    guess = if next == guess { next - 1 } else { 0 };
-                    (wrong, found) = (next, earlier);
-                }
-                None => (right, guess) = (next, 0),
+                Some(earlier) => (wrong, found, guess) = (next, earlier, next.saturating_sub(stride)),
+                None => (right, guess) = (next, next.saturating_add(stride)),
             }
+            stride = stride.saturating_mul(4);
         }
         if !self.is_cut_short {
             (found.at, found.is_first) = (moments[wrong - 1], true);
@@ -118,20 +133,13 @@ impl Search<'_> {
             self.is_cut_short = true;
             return None;
         }
-        let steps = STEPS.min(self.steps);
+        let steps = self.each.min(self.steps);
         let options = self.options.clone().steps(steps).explain(false);
         let past = Past::new(self.history, numbers, at);
-        match check_as_timed(&past.history, &options) {
-            Verdict::NotLinearizable(violation) => {
-                Some(Contradiction { at, core: past.told(*violation).counterexample, is_first: false })
-            }
-            Verdict::Unknown { .. } => {
-                self.steps -= steps;
-                self.is_cut_short = true;
-                None
-            }
-            _ => None,
-        }
+        let (found, steps) = refute(&past.history, &options);
+        self.steps = self.steps.saturating_sub(steps);
+        self.is_cut_short |= found.is_err();
+        Some(Contradiction::new(at, past.told(found.ok()??)))
     }
 }
 
@@ -158,7 +166,11 @@ impl Past {
         let locals = object.operations.iter().map(whole).zip(0..).collect::<FastMap<usize, u32>>();
         let core = found.core.iter().filter_map(|number| locals.get(number).copied());
         let wrong = locals.get(&found.at.1).copied().filter(|_| found.is_first);
-        let violation = explain(&self.history, object, Refutation::of(core.collect()), wrong, options);
+        let mut refutation = Refutation::of(core.collect());
+        let is_answered =
+            |local: &&u32| !self.history.packed()[object.operations[**local as usize] as usize].is_open();
+        refutation.stuck = *locals.get(&found.stuck).filter(is_answered).unwrap_or(&refutation.stuck);
+        let violation = explain(&self.history, object, refutation, wrong, options);
         self.told(violation)
     }
 

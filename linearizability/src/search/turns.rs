@@ -33,6 +33,10 @@ pub(crate) trait AnySearch: Send {
     }
     fn states_when_stuck(&self) -> Vec<String>;
     fn bytes(&self) -> usize;
+    /// Whether the search makes such headway that a rival would only waste time.
+    fn runs_alone(&self) -> bool {
+        false
+    }
 }
 
 /// How far the check of one object has come.
@@ -73,11 +77,13 @@ const FIRST_TURN: u64 = 5_000;
 /// Only a turn of more steps than this adds a second search, because a shorter one is over before a thread has started.
 const RIVALS_FROM: u64 = 20_000;
 
-pub(crate) fn decide<'a, C: Cases<'a>>(cases: &'a C, options: &Options) -> Decision<C::Refutation> {
+/// Returns what became of the objects, and about how many steps the searches took.
+pub(crate) fn decide<'a, C: Cases<'a>>(cases: &'a C, options: &Options) -> (Decision<C::Refutation>, u64) {
     let objects = (0..cases.count()).map(|_| Mutex::new(None)).collect::<Vec<_>>();
     let bytes = (0..cases.count()).map(|_| Default::default()).collect::<Vec<_>>();
     let round = Round { cases, options, objects, bytes, total_bytes: AtomicUsize::new(0) };
-    round.decide()
+    let mut steps = 0;
+    (round.decide(&mut steps), steps)
 }
 
 struct Round<'a, 'o, C: Cases<'a>> {
@@ -90,7 +96,7 @@ struct Round<'a, 'o, C: Cases<'a>> {
 }
 
 impl<'a, C: Cases<'a>> Round<'a, '_, C> {
-    fn decide(self) -> Decision<C::Refutation> {
+    fn decide(self, spent: &mut u64) -> Decision<C::Refutation> {
         let mut open = (0..self.cases.count()).collect::<Vec<_>>();
         let mut left = self.options.steps.unwrap_or(u64::MAX);
         let mut turn = FIRST_TURN;
@@ -105,6 +111,8 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
                 Ok(used) => used,
                 Err(Halt::Bound(why)) => return self.unknown(why),
                 Err(Halt::Refuted(object)) => {
+                    // How far the other objects came in this turn depends on the timing of threads, so the turn counts once, and in full.
+                    *spent = spent.saturating_add(steps);
                     let progress = self.objects.into_iter().nth(object);
                     let progress = progress.and_then(|object| object.into_inner().expect(NOT_POISONED));
                     let Some(Progress::Refuted(refutation)) = progress else {
@@ -113,6 +121,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
                     return Decision::Refuted { object, refutation };
                 }
             };
+            *spent += used;
             left -= used.min(left);
             open.retain(|&object| {
                 matches!(*self.objects[object].lock().expect(NOT_POISONED), Some(Progress::Searching(_)))
@@ -174,7 +183,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
         if let Progress::Searching(searches) = progress {
             // A search that takes up to 20 steps for each operation is not yet lost, and needs no rival.
             let is_hard = turn.steps / 20 > self.cases.operations(object) as u64;
-            if turn.has_rivals && is_hard && searches.len() == 1 {
+            if turn.has_rivals && is_hard && searches.len() == 1 && !searches[0].runs_alone() {
                 searches.push(self.cases.rival(object));
             }
             if let Some((winner, outcome)) = self.compete(object, searches, turn)? {
@@ -204,6 +213,8 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
         turn: &Turn<'_>,
     ) -> Result<Option<(usize, Outcome)>, Halt> {
         let is_decided = AtomicBool::new(false);
+        let count = if searches[0].runs_alone() { 1 } else { searches.len() };
+        let searches = &mut searches[..count];
         match searches {
             [first, second] if turn.has_idle_cores => {
                 let ((one, steps), (other, others_steps)) = thread::scope(|scope| {

@@ -154,7 +154,7 @@ impl Window {
     }
 }
 
-fn events_of(intervals: &[Interval]) -> Vec<Event> {
+pub(crate) fn events_of(intervals: &[Interval]) -> Vec<Event> {
     let operations = || 0..intervals.len() as u32;
     let interval = |operation: &u32| &intervals[*operation as usize];
     let mut calls = operations().collect::<Vec<_>>();

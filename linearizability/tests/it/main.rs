@@ -8,6 +8,7 @@ mod jepsen;
 mod known;
 mod limits;
 mod logs;
+mod long;
 mod malformed;
 mod monitor;
 mod random;

@@ -1,0 +1,381 @@
+//! Reduces a history without a linearization to a few operations that show it.
+//!
+//! Cutting must not invent a contradiction: a read whose write was taken away would be one. So an operation is
+//! only taken away if a linearization of the whole would leave one of the rest:
+//!
+//! - an operation that only reads: it changes nothing for the others;
+//! - in a register, everything that writes or reads one value: what other reads saw was written by others;
+//! - in a queue, a stack or a priority queue, everything about one value: the others keep their order;
+//! - in a log or a set, what no read that is left has seen;
+//! - of a lock, an acquisition with its release;
+//! - of a register, the beginning, if the rest contradicts itself *whatever* was there before it, and whatever
+//!   had been done by then of the operations that were open.
+//!
+//! Each cut is checked: the rest must still have no linearization. All checks together take a bounded number of steps, and
+//! end when the time is over that the whole check was given: a violation is one, explained or not.
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Attempted, FEW, MANY, SOMETHING_ELSE, STEPS, attempt, set, steps};
+use crate::{
+    DataType, History, Op, Options, Output,
+    fast::{self, Shortcut},
+    function::Function,
+    history::{Answer, Packed},
+    model::AnyObject,
+    objects::{Object, Task},
+    symbol::Symbol,
+};
+
+/// Takes away from `core`, which has no linearization, as many operations as the effort allows.
+pub(super) fn shrink<'a>(
+    history: &'a History,
+    object: &'a Object,
+    core: Vec<u32>,
+    options: &'a Options,
+) -> Cut<'a> {
+    let effort = Effort { steps: EFFORT, options };
+    let mut cut = Cut { history, object, since: 0, kept: core, effort };
+    // Only reads can be taken from a counter or a bank, and without them the search has even more to try.
+    let is_sum = matches!(history.data_type(), DataType::Counter | DataType::Bank);
+    if is_sum && cut.kept.len() > MANY && !cut.is_refuted(0, &cut.kept.clone()) {
+        return cut;
+    }
+    let mut without_beginning = cut.clone();
+    // Of many operations most are long over when the contradiction begins.
+    let is_long = cut.kept.len() > MANY && without_beginning.beginning();
+    if is_long {
+        cut = without_beginning.clone();
+    }
+    cut.groups();
+    if !is_long && cut.kept.len() > FEW && without_beginning.beginning() {
+        without_beginning.groups();
+        if without_beginning.kept.len() < cut.kept.len() {
+            cut = without_beginning;
+        }
+    }
+    cut
+}
+
+/// The most steps for all checks together.
+const EFFORT: u64 = 3_000_000;
+/// If the object may have started with more values than this, its beginning is kept, because each value needs a check.
+const VALUES: usize = 40;
+/// The most checks when groups of operations are removed.
+const CHECKS: usize = 400;
+
+pub(super) struct Stuck {
+    pub(super) operation: u32,
+    pub(super) states: Vec<String>,
+}
+
+/// What the checks may still cost.
+#[derive(Clone, Copy)]
+struct Effort<'a> {
+    steps: u64,
+    options: &'a Options,
+}
+
+impl Effort<'_> {
+    /// Whether a check of so many operations can still be made; it is taken to need a step for each at least.
+    fn allows(&mut self, operations: usize) -> bool {
+        self.steps = self.steps.saturating_sub(operations as u64);
+        self.steps > 0 && self.options.has_time()
+    }
+}
+
+/// The operations that are left, numbered within the object.
+#[derive(Clone)]
+pub(super) struct Cut<'a> {
+    history: &'a History,
+    object: &'a Object,
+    /// Where the beginning was cut off: operations that were called before this time are optional, and the object may have held anything.
+    /// 0: nothing was cut off.
+    pub(super) since: u64,
+    pub(super) kept: Vec<u32>,
+    effort: Effort<'a>,
+}
+
+impl Cut<'_> {
+    pub(super) fn get(&self, local: u32) -> &Packed {
+        &self.history.packed()[self.object.operations[local as usize] as usize]
+    }
+
+    fn is_register(&self) -> bool {
+        self.history.data_type().is_register()
+    }
+
+    /// Whether some operation adds to what is there, so that a value may come from several operations and be named by none.
+    fn counts(&self) -> bool {
+        self.kept.iter().any(|&local| self.get(local).class.function.counts())
+    }
+
+    /// Removes as much of the beginning as possible; `false` if nothing can be removed. The later the rest begins, the less it contradicts
+    /// itself, so the place for the cut is searched from the end.
+    fn beginning(&mut self) -> bool {
+        if !self.is_register() || self.counts() {
+            return false;
+        }
+        let whole = self.kept.clone();
+        let mut ends = whole.iter().map(|&local| self.get(local).returned).collect::<Vec<_>>();
+        ends.sort_unstable();
+        ends.dedup();
+        ends.pop_if(|last| *last == u64::MAX);
+        let (mut too_few, mut enough) = (0, 1);
+        // What is left if only the last `returns` returns are kept, provided that it is still refuted.
+        let refuted = |cut: &mut Self, returns: usize| {
+            let since = *ends.get(ends.len().checked_sub(returns)?)?;
+            let rest =
+                whole.iter().copied().filter(|&local| cut.get(local).returned >= since).collect::<Vec<_>>();
+            let is_refuted = cut.initials(&rest).len() <= VALUES && cut.is_refuted(since, &rest);
+            is_refuted.then_some((since, rest))
+        };
+        let mut found = loop {
+            match refuted(self, enough) {
+                Some(found) => break found,
+                None if enough >= ends.len() => return false,
+                None => (too_few, enough) = (enough, (2 * enough).min(ends.len())),
+            }
+        };
+        while enough - too_few > 1 {
+            let middle = usize::midpoint(too_few, enough);
+            match refuted(self, middle) {
+                Some(fewer) => (found, enough) = (fewer, middle),
+                None => too_few = middle,
+            }
+        }
+        (self.since, self.kept) = found;
+        self.kept.len() < whole.len()
+    }
+
+    /// Takes away whatever can be, large chunks first.
+    fn groups(&mut self) {
+        let mut checks = 0;
+        while self.effort.allows(self.kept.len()) {
+            let before = self.kept.len();
+            let groups = self.removable();
+            let mut chunk = groups.len().div_ceil(2).max(1);
+            let mut left = groups;
+            while !left.is_empty() && checks < CHECKS {
+                let mut survivors = Vec::new();
+                for part in left.chunks(chunk) {
+                    if !self.effort.allows(0) {
+                        return;
+                    }
+                    checks += 1;
+                    let gone = part.iter().flatten().copied().collect::<BTreeSet<_>>();
+                    let rest =
+                        self.kept.iter().copied().filter(|local| !gone.contains(local)).collect::<Vec<_>>();
+                    if self.is_refuted(self.since, &rest) {
+                        self.kept = rest;
+                    } else {
+                        survivors.extend(part.iter().cloned());
+                    }
+                }
+                left = if chunk == 1 { Vec::new() } else { survivors };
+                chunk = (chunk / 2).max(1);
+            }
+            // Without a read that was just removed, the writes of its value may be removable, too.
+            if self.kept.len() == before || checks >= CHECKS {
+                return;
+            }
+        }
+    }
+
+    /// Sets of operations each of which may be taken away, alone or with others.
+    fn removable(&self) -> Vec<Vec<u32>> {
+        let mut groups = self.values().map_or_else(Vec::new, |values| values.into_values().collect());
+        if self.history.is_read_whole() {
+            let packed = self.kept.iter().map(|&local| (local, self.get(local)));
+            groups = set::unseen(self.history, packed);
+        }
+        if matches!(self.history.data_type(), DataType::Lock | DataType::ReentrantLock) {
+            groups = self.holds();
+        }
+        let alone = self.kept.iter().filter(|&&local| self.get(local).class.only_reads());
+        groups.extend(alone.map(|&local| vec![local]));
+        groups
+    }
+
+    /// Of a lock, each time that a client held it. If every client releases only what it has acquired, nobody else got the lock
+    /// meanwhile, and so the others have an order without these two operations, too.
+    fn holds(&self) -> Vec<Vec<u32>> {
+        let (mut acquired, mut holds) = (BTreeMap::new(), Vec::new());
+        for &local in &self.kept {
+            let &Packed { client, class, .. } = self.get(local);
+            match (class.function, class.answer, acquired.remove(&client)) {
+                (Function::Acquire, Answer::Bool(true) | Answer::Open, None) => {
+                    acquired.insert(client, local);
+                }
+                (Function::Release, Answer::Bool(true), Some(acquire)) => holds.push(vec![acquire, local]),
+                (Function::Release, Answer::Open, Some(_)) => {}
+                // Without this hold, an attempt that failed because of it would have no explanation.
+                _ => return Vec::new(),
+            }
+        }
+        holds
+    }
+
+    /// The operations about each value, where all those about one value may be taken away.
+    fn values(&self) -> Option<BTreeMap<Symbol, Vec<u32>>> {
+        use DataType::{FencedLock, Lock, ReentrantLock};
+        let is_lock = matches!(self.history.data_type(), Lock | ReentrantLock | FencedLock);
+        if is_lock || self.is_register() && self.counts() {
+            return None;
+        }
+        let appends = self.kept.iter().any(|&local| self.get(local).class.function == Function::Append);
+        // With appends, each text has to be searched for each value, which takes too long for many operations.
+        if appends && self.is_register() && self.kept.len() > MANY {
+            return None;
+        }
+        let arrays = self.kept.iter().filter_map(|&local| match self.get(local).class.answer {
+            Answer::Array(node) if appends => Some(node),
+            _ => None,
+        });
+        let in_logs = self.history.interner().arrays().union(arrays);
+        let is_seen =
+            |value: Symbol| in_logs.contains(&value) || self.is_register() && self.is_in_text(value);
+        let mut values = BTreeMap::<Symbol, Vec<u32>>::new();
+        let mut needed = BTreeSet::new();
+        for &local in &self.kept {
+            let class = self.get(local).class;
+            let value = match (class.function, class.answer) {
+                (Function::Cas, Answer::Bool(false)) => return None,
+                (function, _) if function.counts() => continue,
+                (Function::Append, _) if is_seen(class.arguments[0]) => continue,
+                (Function::Write | Function::Put, _) if appends && is_seen(class.arguments[0]) => {
+                    continue;
+                }
+                (Function::Cas, _) => {
+                    needed.insert(class.arguments[0]);
+                    class.arguments[1]
+                }
+                (Function::Delete, _) => Symbol::NONE,
+                (
+                    Function::Write
+                    | Function::Put
+                    | Function::Append
+                    | Function::Enq
+                    | Function::Push
+                    | Function::Insert,
+                    _,
+                ) => class.arguments[0],
+                (_, Answer::Value(value)) if value != Symbol::NONE || self.is_register() => value,
+                _ => continue,
+            };
+            values.entry(value).or_default().push(local);
+        }
+        values.retain(|value, _| !needed.contains(value));
+        Some(values)
+    }
+
+    /// Whether a read or a swap that is left has the characters of this value in a longer text.
+    fn is_in_text(&self, value: Symbol) -> bool {
+        let interner = self.history.interner();
+        let text = interner.value(value).map(|value| value.characters()).unwrap_or_default();
+        let shows_it = |symbol: Symbol| {
+            symbol != value && interner.text(symbol).is_some_and(|longer| longer.contains(text.as_str()))
+        };
+        self.kept.iter().any(|&local| {
+            let class = self.get(local).class;
+            match class.answer {
+                Answer::Value(read) => shows_it(read),
+                _ => class.function == Function::Cas && shows_it(class.arguments[0]),
+            }
+        })
+    }
+
+    fn is_refuted(&mut self, since: u64, kept: &[u32]) -> bool {
+        let object = self.object.only(kept);
+        if since > 0 {
+            return self.initials(kept).into_iter().all(|initial| {
+                let task = self.task_since(&object, since);
+                self.effort.allows(kept.len())
+                    && self.refutes(attempt(&AnyObject::register(initial), task, STEPS, self.effort.options))
+            });
+        }
+        if !self.effort.allows(kept.len()) {
+            return false;
+        }
+        match fast::judge(self.history, &object) {
+            Shortcut::Core(_) => true,
+            Shortcut::Order(_) => false,
+            Shortcut::DoesNotApply => {
+                let task = object.task(self.history);
+                self.refutes(attempt(
+                    &self.history.model(),
+                    task,
+                    steps(self.history, kept.len()),
+                    self.effort.options,
+                ))
+            }
+        }
+    }
+
+    fn refutes(&mut self, (attempted, steps): (Attempted, u64)) -> bool {
+        self.effort.steps = self.effort.steps.saturating_sub(steps);
+        matches!(attempted, Attempted::Refuted { .. })
+    }
+
+    /// Where the operations that are left get stuck, and with what.
+    pub(super) fn stuck(&self) -> Option<Stuck> {
+        if !self.effort.options.has_time() {
+            return None;
+        }
+        let object = self.object.only(&self.kept);
+        let stuck = |(attempted, _): (Attempted, u64)| match attempted {
+            Attempted::Refuted { stuck, states } => {
+                Some(Stuck { operation: self.kept[stuck as usize], states })
+            }
+            _ => None,
+        };
+        if self.since == 0 {
+            let steps = steps(self.history, self.kept.len());
+            return stuck(attempt(
+                &self.history.model(),
+                object.task(self.history),
+                steps,
+                self.effort.options,
+            ));
+        }
+        let mut latest: Option<Stuck> = None;
+        for initial in self.initials(&self.kept) {
+            let task = self.task_since(&object, self.since);
+            let found = stuck(attempt(&AnyObject::register(initial), task, STEPS, self.effort.options))?;
+            let returned = |stuck: &Stuck| self.get(stuck.operation).returned;
+            match &mut latest {
+                Some(latest) if latest.operation == found.operation => {
+                    let new = found.states.into_iter().filter(|state| !latest.states.contains(state));
+                    latest.states.extend(new.collect::<Vec<_>>());
+                }
+                Some(latest) if returned(latest) > returned(&found) => {}
+                _ => latest = Some(found),
+            }
+        }
+        latest
+    }
+
+    /// What the register may have held: what is mentioned, nothing, or something else.
+    fn initials(&self, kept: &[u32]) -> Vec<Option<crate::Value>> {
+        let mut mentioned = BTreeSet::from([Symbol::NONE]);
+        for &local in kept {
+            let class = self.get(local).class;
+            mentioned.extend(class.arguments);
+            if let Answer::Value(value) = class.answer {
+                mentioned.insert(value);
+            }
+        }
+        let interner = self.history.interner();
+        let other = crate::Value::from(SOMETHING_ELSE);
+        mentioned.into_iter().map(|symbol| interner.value(symbol)).chain([Some(other)]).collect()
+    }
+
+    fn task_since(&self, object: &Object, since: u64) -> Task<Op, Output> {
+        let mut task = object.task(self.history);
+        for interval in &mut task.intervals {
+            if interval.call < since {
+                interval.returned = None;
+            }
+        }
+        task
+    }
+}

@@ -1,0 +1,313 @@
+//! All configurations of a lock, advanced from event to event (Lowe 2017, just-in-time linearization).
+//!
+//! An element of a set is a lock with one owner: `add` acquires it, and `remove` releases it.
+//!
+//! Operations without an answer take place only right before an answered one that needs them, and only as many as it needs. That
+//! loses no order: the states form a star with the free lock in its middle, so any longer walk over them can be finished afterwards.
+use std::sync::Arc;
+
+/// What an answered operation does to a lock, or says of it. Owners are numbered from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    /// Takes a free lock, with this fence if it was told one.
+    Acquire(u32, Option<i64>),
+    /// Takes a lock that is free, or the owner's already.
+    Reenter(u32),
+    Release(u32),
+    /// Leaves the lock held, or free, whatever it was: an `add` or a `remove` that does not say whether it changed anything.
+    Force(bool),
+    /// Finds the lock held by somebody, but not by the owner that is named.
+    Held {
+        except: Option<u32>,
+    },
+    NotHeldBy(u32),
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct State {
+    /// Who has the lock, and how many times.
+    holder: Option<(u32, u32)>,
+    /// The last fence; always 0 if the lock has none.
+    fence: i64,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Configuration {
+    state: State,
+    /// Which of the open operations are linearized, by their places in [`Calls`].
+    done: u64,
+    /// How many operations without an answer took place, of each [`kind`].
+    used: Arc<[u32]>,
+    /// The last entry of its order in [`Trails`].
+    last: Option<u32>,
+}
+
+impl Configuration {
+    pub(super) fn start(owners: usize) -> Self {
+        Configuration { state: State::default(), done: 0, used: vec![0; 2 * owners].into(), last: None }
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        self.state.holder.is_some()
+    }
+
+    /// Whether everything that can follow `other` can follow this one.
+    pub(super) fn subsumes(&self, other: &Self) -> bool {
+        self.is_like(other) && self.used.iter().zip(&*other.used).all(|(mine, theirs)| mine <= theirs)
+    }
+
+    fn is_like(&self, other: &Self) -> bool {
+        self.done == other.done && self.state == other.state
+    }
+}
+
+/// Operations without an answer are interchangeable if they have the same kind.
+fn kind(owner: u32, acquires: bool) -> usize {
+    2 * owner as usize + usize::from(acquires)
+}
+
+/// Removes one bit from a set of places, and moves the higher ones down.
+pub(super) fn without(places: u64, place: usize) -> u64 {
+    let lower = (1 << place) - 1;
+    places & lower | places >> 1 & !lower
+}
+
+/// An operation that was called, and will return.
+#[derive(Clone, Copy)]
+pub(super) struct Open {
+    pub(super) operation: u32,
+    pub(super) action: Action,
+    pub(super) returns: u64,
+}
+
+/// The operations on one lock that may take place now.
+pub(super) struct Calls {
+    pub(super) open: Vec<Open>,
+    /// The operations without an answer, by their [`kind`].
+    unanswered: Vec<Vec<u32>>,
+}
+
+impl Calls {
+    pub(super) fn new(owners: usize) -> Self {
+        Calls { open: Vec::new(), unanswered: vec![Vec::new(); 2 * owners] }
+    }
+
+    pub(super) fn add_unanswered(&mut self, operation: u32, owner: u32, acquires: bool) {
+        self.unanswered[kind(owner, acquires)].push(operation);
+    }
+
+    pub(super) fn place(&self, operation: u32) -> usize {
+        self.open
+            .iter()
+            .position(|open| open.operation == operation)
+            .expect("it was called before it returns")
+    }
+}
+
+/// An event, and a rank within it. The orders of several locks are merged by it.
+pub(super) type Moment = (u32, u32);
+
+/// The orders of all configurations, as lists that share their beginnings.
+#[derive(Default)]
+pub(super) struct Trails {
+    pub(super) now: Moment,
+    entries: Vec<(Moment, u32, Option<u32>)>,
+}
+
+impl Trails {
+    pub(super) fn push(&mut self, last: &mut Option<u32>, operation: u32) {
+        self.entries.push((self.now, operation, *last));
+        *last = Some(self.entries.len() as u32 - 1);
+    }
+
+    pub(super) fn until(&self, last: Option<u32>) -> Vec<(Moment, u32)> {
+        let entry = |number: Option<u32>| Some(self.entries[number? as usize]);
+        let backwards = std::iter::successors(entry(last), |later| entry(later.2));
+        let mut order = backwards.map(|(moment, operation, _)| (moment, operation)).collect::<Vec<_>>();
+        order.reverse();
+        order
+    }
+
+    pub(super) fn of(&self, configuration: &Configuration) -> Vec<(Moment, u32)> {
+        self.until(configuration.last)
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        size_of_val(&self.entries[..])
+    }
+}
+
+/// What is kept of configurations that differ only in the operations without an answer that they used.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keep {
+    /// At most so many, those that used the fewest. An order that is found is valid.
+    Cheapest(usize),
+    /// One that used only what all of them used. A refutation is valid.
+    Common,
+}
+
+/// A frontier of more configurations is given up.
+const MOST_CONFIGURATIONS: usize = 2_000;
+
+/// Advances frontiers over calls and returns.
+pub(super) struct Stepper {
+    pub(super) keep: Keep,
+    has_fences: bool,
+    pub(super) trails: Trails,
+    /// Whether `keep` has made no difference so far.
+    pub(super) is_exact: bool,
+    /// The steps since they were last taken from here.
+    pub(super) steps: u64,
+}
+
+impl Stepper {
+    pub(super) fn new(keep: Keep, has_fences: bool) -> Self {
+        Stepper { keep, has_fences, trails: Trails::default(), is_exact: true, steps: 0 }
+    }
+
+    /// Takes in the call of the last open operation.
+    pub(super) fn called(&mut self, frontier: &mut [Configuration], calls: &Calls) {
+        self.steps += 1 + frontier.len() as u64 / 8;
+        frontier.iter_mut().for_each(|at| self.read_eagerly(at, calls, calls.open.len() - 1));
+    }
+
+    /// Takes in the return of the open operation at this place. `None`: there are too many configurations.
+    pub(super) fn returned(
+        &mut self,
+        frontier: &mut Vec<Configuration>,
+        calls: &Calls,
+        place: usize,
+    ) -> Option<()> {
+        let is_done = |at: &Configuration, place: usize| at.done >> place & 1 == 1;
+        let mut waiting = frontier.extract_if(.., |at| !is_done(at, place)).collect::<Vec<_>>();
+        let (mut next, mut expanded) = (Vec::new(), 0);
+        // Those with the fewest operations come first, so all ways to a configuration are merged before it is expanded.
+        while let Some(first) = (0..waiting.len()).min_by_key(|&number| waiting[number].done.count_ones()) {
+            let from = waiting.swap_remove(first);
+            let left = || calls.open.iter().enumerate().filter(|(place, _)| !is_done(&from, *place));
+            for (candidate, open) in left() {
+                // Of equal operations only the one that returns first is tried, as in the general search.
+                let is_sooner =
+                    |other: &Open| (other.returns, other.operation) < (open.returns, open.operation);
+                if candidate == place
+                    || !left().any(|(_, other)| other.action == open.action && is_sooner(other))
+                {
+                    self.linearize(from.clone(), calls, candidate, &mut next);
+                }
+            }
+            for at in next.drain(..) {
+                self.insert(if is_done(&at, place) { frontier } else { &mut waiting }, at);
+            }
+            expanded += 1;
+            if expanded + waiting.len() + frontier.len() > MOST_CONFIGURATIONS {
+                return None;
+            }
+        }
+        frontier.iter_mut().for_each(|at| at.done = without(at.done, place));
+        Some(())
+    }
+
+    /// Pushes each configuration that follows if this open operation is the next answered one.
+    fn linearize(
+        &mut self,
+        mut at: Configuration,
+        calls: &Calls,
+        place: usize,
+        next: &mut Vec<Configuration>,
+    ) {
+        let Open { operation, action, .. } = calls.open[place];
+        if let Some(state) = self.step(at.state, action) {
+            (at.state, at.done) = (state, at.done | 1 << place);
+            self.trails.push(&mut at.last, operation);
+            self.read_eagerly(&mut at, calls, 0);
+            next.push(at);
+        } else if let Some((holder, times)) = at.state.holder {
+            if let Some(mut free) = self.with_unanswered(&at, calls, kind(holder, false), times) {
+                free.state.holder = None;
+                self.linearize(free, calls, place, next);
+            }
+        } else {
+            for owner in 0..calls.unanswered.len() as u32 / 2 {
+                let state = self.acquired(at.state, owner);
+                if self.step(state, action).is_some()
+                    && let Some(held) = self.with_unanswered(&at, calls, kind(owner, true), 1)
+                {
+                    self.linearize(Configuration { state, ..held }, calls, place, next);
+                }
+            }
+        }
+    }
+
+    /// Uses up `count` operations without an answer, if so many of that kind are left. The caller changes the state.
+    fn with_unanswered(
+        &mut self,
+        at: &Configuration,
+        calls: &Calls,
+        kind: usize,
+        count: u32,
+    ) -> Option<Configuration> {
+        let operations = calls.unanswered[kind][at.used[kind] as usize..].get(..count as usize)?;
+        let mut after = at.clone();
+        Arc::make_mut(&mut after.used)[kind] += count;
+        operations.iter().for_each(|&operation| self.trails.push(&mut after.last, operation));
+        Some(after)
+    }
+
+    /// Linearizes the open operations from place `first` on that only read, and are right in this state.
+    fn read_eagerly(&mut self, at: &mut Configuration, calls: &Calls, first: usize) {
+        for (place, open) in calls.open.iter().enumerate().skip(first) {
+            let only_reads = matches!(open.action, Action::Held { .. } | Action::NotHeldBy(_));
+            if at.done >> place & 1 == 0 && only_reads && self.step(at.state, open.action).is_some() {
+                at.done |= 1 << place;
+                self.trails.push(&mut at.last, open.operation);
+            }
+        }
+    }
+
+    fn acquired(&self, state: State, owner: u32) -> State {
+        State { holder: Some((owner, 1)), fence: state.fence.saturating_add(self.has_fences.into()) }
+    }
+
+    /// The state after an action, if the action is possible.
+    fn step(&self, state: State, action: Action) -> Option<State> {
+        let held = |owner, times| Some(State { holder: (times > 0).then_some((owner, times)), ..state });
+        match (action, state.holder) {
+            (Action::Acquire(owner, Some(fence)), None) => {
+                (fence > state.fence).then_some(State { holder: Some((owner, 1)), fence })
+            }
+            (Action::Acquire(owner, None) | Action::Reenter(owner), None) => {
+                Some(self.acquired(state, owner))
+            }
+            (Action::Reenter(owner), Some((holder, times))) if holder == owner => held(owner, times + 1),
+            (Action::Release(owner), Some((holder, times))) if holder == owner => held(owner, times - 1),
+            (Action::Force(is_held), _) => held(0, is_held.into()),
+            (Action::Held { except }, Some((holder, _))) if except != Some(holder) => Some(state),
+            (Action::NotHeldBy(owner), holder) if holder.is_none_or(|(holder, _)| holder != owner) => {
+                Some(state)
+            }
+            _ => None,
+        }
+    }
+
+    fn insert(&mut self, known: &mut Vec<Configuration>, new: Configuration) {
+        self.steps += 1 + known.len() as u64 / 32;
+        if known.iter().any(|old| old.subsumes(&new)) {
+            return;
+        }
+        known.retain(|old| !new.subsumes(old));
+        let alike = (0..known.len()).filter(|&number| known[number].is_like(&new));
+        let cost = |at: &Configuration| at.used.iter().sum::<u32>();
+        let count = alike.clone().count();
+        let Some(dearest) = alike.max_by_key(|&number| cost(&known[number])) else { return known.push(new) };
+        let old = &mut known[dearest];
+        match self.keep {
+            Keep::Cheapest(most) if count < most => return known.push(new),
+            Keep::Cheapest(_) if cost(&new) < cost(old) => *old = new,
+            Keep::Cheapest(_) => {}
+            Keep::Common => {
+                old.used = old.used.iter().zip(&*new.used).map(|(old, new)| *old.min(new)).collect()
+            }
+        }
+        self.is_exact = false;
+    }
+}

@@ -1,0 +1,157 @@
+//! Locks: a sweep over the events with a [frontier](super::frontier).
+//!
+//! The ways to spend the operations without an answer multiply. So the first sweep keeps only the cheapest way to each configuration,
+//! which finds most orders. If it fails, a sweep that is too generous with them refutes most other histories. What is left gets sweeps
+//! that keep more and more ways.
+use std::collections::BTreeSet;
+
+use super::{
+    End, Specialist,
+    frontier::{Action, Calls, Configuration, Keep, Open, Stepper},
+};
+use crate::{
+    DataType, Value, fast::Operations, function::Function, hash::FastMap, history::Answer,
+    search::window::Event, symbol::Symbol,
+};
+
+pub(super) struct Sweep<'a> {
+    operations: Operations<'a>,
+    events: Vec<Event>,
+    /// The number of each owner. A plain lock has none, and all its clients count as owner 0.
+    owners: FastMap<Symbol, u32>,
+    pass: Pass,
+    /// The latest return that any pass came to, as an event and as an operation.
+    furthest: (usize, u32),
+}
+
+struct Pass {
+    event: usize,
+    calls: Calls,
+    frontier: Vec<Configuration>,
+    stepper: Stepper,
+}
+
+impl Pass {
+    fn new(keep: Keep, data_type: DataType, owners: usize) -> Self {
+        let (owners, stepper) = (owners.max(1), Stepper::new(keep, data_type == DataType::FencedLock));
+        Pass { event: 0, calls: Calls::new(owners), frontier: vec![Configuration::start(owners)], stepper }
+    }
+}
+
+impl<'a> Sweep<'a> {
+    /// Each configuration has two counts for each owner, so there must not be more owners than this.
+    const MOST_OWNERS: usize = 2_000;
+
+    pub(super) fn new(operations: Operations<'a>) -> Option<Self> {
+        let data_type = operations.history.data_type();
+        let mut owners = FastMap::default();
+        for (_, operation) in operations.iter().filter(|_| data_type != DataType::Lock) {
+            let next = owners.len() as u32;
+            owners.entry(operation.class.arguments[0]).or_insert(next);
+        }
+        let pass = Pass::new(Keep::Cheapest(1), data_type, owners.len());
+        (owners.len() <= Self::MOST_OWNERS).then(|| Sweep {
+            operations,
+            events: operations.events(),
+            owners,
+            pass,
+            furthest: (0, 0),
+        })
+    }
+
+    /// `None`: the answer is not understood, or too many operations are open.
+    fn call(&mut self, operation: u32) -> Option<()> {
+        let Pass { calls, frontier, stepper, .. } = &mut self.pass;
+        let (history, packed) = (self.operations.history, self.operations.get(operation));
+        let owner = self.owners.get(&packed.class.arguments[0]).copied().unwrap_or(0);
+        let is_reentrant = history.data_type() == DataType::ReentrantLock;
+        let action = match (packed.class.function == Function::Acquire, packed.class.answer) {
+            (acquires, Answer::Open) => {
+                calls.add_unanswered(operation, owner, acquires);
+                return Some(());
+            }
+            (true, Answer::Bool(true)) if is_reentrant => Action::Reenter(owner),
+            (true, Answer::Bool(true)) => Action::Acquire(owner, None),
+            (true, Answer::Bool(false)) => Action::Held { except: is_reentrant.then_some(owner) },
+            (true, Answer::Value(fence)) if history.data_type() == DataType::FencedLock => {
+                let Value::Number(fence) = history.interner().value(fence)? else { return None };
+                Action::Acquire(owner, Some(fence))
+            }
+            (false, Answer::Bool(true)) => Action::Release(owner),
+            (false, Answer::Bool(false)) => Action::NotHeldBy(owner),
+            _ => return None,
+        };
+        calls.open.push(Open { operation, action, returns: packed.returned });
+        (calls.open.len() <= 64).then(|| stepper.called(frontier, calls))
+    }
+
+    fn answer(&mut self, operation: u32) -> Option<()> {
+        let Pass { event, calls, frontier, stepper } = &mut self.pass;
+        self.furthest = self.furthest.max((*event, operation));
+        let place = calls.place(operation);
+        stepper.returned(frontier, calls, place)?;
+        calls.open.remove(place);
+        Some(())
+    }
+
+    /// The first acquisition whose fence was given before, or is below one that had been given when it was called.
+    fn wrong_fence(&self) -> Option<u32> {
+        let (mut given, mut too_low) = (BTreeSet::new(), BTreeSet::new());
+        self.events.iter().find_map(|event| {
+            let (Event::Call(operation) | Event::Return(operation)) = *event;
+            let Answer::Value(fence) = self.operations.get(operation).class.answer else { return None };
+            let Value::Number(fence) = self.operations.history.interner().value(fence)? else { return None };
+            if let Event::Call(_) = event {
+                too_low.extend((given.last() > Some(&fence)).then_some(operation));
+                return None;
+            }
+            (too_low.contains(&operation) || !given.insert(fence)).then_some(operation)
+        })
+    }
+
+    /// Returns what a finished pass proves, or begins the next one.
+    fn conclude(&mut self) -> Option<End> {
+        let Pass { frontier, stepper, .. } = &self.pass;
+        let keep = match (frontier.first(), stepper.keep) {
+            (Some(_), Keep::Common) => Keep::Cheapest(4),
+            (Some(end), _) => {
+                return Some(End::Order(
+                    stepper.trails.of(end).into_iter().map(|(_, operation)| operation).collect(),
+                ));
+            }
+            (None, Keep::Cheapest(1)) if !stepper.is_exact => Keep::Common,
+            (None, Keep::Cheapest(most)) if !stepper.is_exact => Keep::Cheapest(4 * most),
+            (None, _) => return Some(End::Refuted),
+        };
+        self.pass = Pass::new(keep, self.operations.history.data_type(), self.owners.len());
+        None
+    }
+}
+
+impl Specialist for Sweep<'_> {
+    fn advance(&mut self, steps: &mut u64) -> Option<End> {
+        if self.pass.event == 0
+            && let Some(wrong) = self.wrong_fence()
+        {
+            self.furthest.1 = wrong;
+            return Some(End::Refuted);
+        }
+        let taken = match self.events.get(self.pass.event).filter(|_| !self.pass.frontier.is_empty()) {
+            Some(&Event::Call(operation)) => self.call(operation),
+            Some(&Event::Return(operation)) => self.answer(operation),
+            None => return self.conclude(),
+        };
+        self.pass.event += 1;
+        *steps += std::mem::take(&mut self.pass.stepper.steps);
+        taken.is_none().then_some(End::GaveUp)
+    }
+
+    fn furthest(&self) -> u32 {
+        self.furthest.1
+    }
+
+    fn bytes(&self) -> usize {
+        let each = size_of::<Configuration>() + 8 * self.owners.len();
+        self.pass.stepper.trails.bytes() + self.pass.frontier.len() * each
+    }
+}

@@ -1,0 +1,260 @@
+//! Sets that are read as a whole: a sweep over the events with a [frontier](super::frontier) for each element.
+//!
+//! Only the reads of the whole set connect the elements. Once each of these reads has its moment, every element can be judged by
+//! itself. So the sweep branches only over these moments. A branch that another one subsumes is dropped, and soon after a read has
+//! returned there is one branch again.
+use std::collections::BTreeMap;
+
+use super::{
+    End, Specialist,
+    frontier::{Action, Calls, Configuration, Keep, Open, Stepper, without},
+};
+use crate::{
+    fast::Operations, function::Function, hash::FastMap, history::Answer, search::window::Event,
+    symbol::Symbol,
+};
+
+/// The sweep is given up if it has more branches than this at once.
+const MOST_BRANCHES: usize = 256;
+/// Places of open operations are bits of a word, and a read of the whole set borrows one.
+const MOST_OPEN: usize = 63;
+const PRESENT: Action = Action::Held { except: None };
+const ABSENT: Action = Action::NotHeldBy(0);
+
+pub(super) struct Sweep<'a> {
+    operations: Operations<'a>,
+    events: Vec<Event>,
+    event: usize,
+    /// The place of each element in `elements`.
+    numbers: FastMap<Symbol, usize>,
+    elements: Vec<Element>,
+    /// The open reads of the whole set.
+    reads: Vec<Read>,
+    branches: Vec<Branch>,
+    stepper: Stepper,
+    furthest: u32,
+}
+
+struct Element {
+    calls: Calls,
+    /// The frontier in all branches that have none of their own.
+    frontier: Vec<Configuration>,
+}
+
+struct Read {
+    operation: u32,
+    /// Whether it found each element; `None` if it found one that no operation names.
+    found: Option<Vec<bool>>,
+}
+
+/// One choice of moments for the reads so far.
+#[derive(Clone, Default)]
+struct Branch {
+    /// Which of the open reads have taken place.
+    done: u64,
+    /// The last read that took place, as an entry of the trails.
+    last: Option<u32>,
+    /// The frontiers that its reads have changed, by element.
+    own: BTreeMap<usize, Vec<Configuration>>,
+}
+
+impl Branch {
+    fn frontier<'a>(&'a self, elements: &'a [Element], element: usize) -> &'a [Configuration] {
+        self.own.get(&element).unwrap_or(&elements[element].frontier)
+    }
+
+    /// Whether everything that can follow `other` can follow this branch.
+    fn subsumes(&self, other: &Branch, elements: &[Element]) -> bool {
+        let covers = |&element: &usize| {
+            let mine = self.frontier(elements, element);
+            other
+                .frontier(elements, element)
+                .iter()
+                .all(|theirs| mine.iter().any(|mine| mine.subsumes(theirs)))
+        };
+        other.done & !self.done == 0 && self.own.keys().chain(other.own.keys()).all(covers)
+    }
+}
+
+impl<'a> Sweep<'a> {
+    pub(super) fn new(operations: Operations<'a>) -> Self {
+        let (mut numbers, mut elements) = (FastMap::default(), Vec::new());
+        let start = Configuration::start(1);
+        for (_, operation) in operations.iter().filter(|(_, it)| it.class.function != Function::Read) {
+            numbers.entry(operation.class.arguments[0]).or_insert_with(|| {
+                elements.push(Element { calls: Calls::new(1), frontier: vec![start.clone()] });
+                elements.len() - 1
+            });
+        }
+        Sweep {
+            operations,
+            events: operations.events(),
+            event: 0,
+            numbers,
+            elements,
+            reads: Vec::new(),
+            branches: vec![Branch::default()],
+            stepper: Stepper::new(Keep::Cheapest(usize::MAX), false),
+            furthest: 0,
+        }
+    }
+
+    /// `None`, here and below: the sweep has to be given up.
+    fn call(&mut self, operation: u32) -> Option<()> {
+        let packed = self.operations.get(operation);
+        let class = packed.class;
+        if let Answer::Array(node) = class.answer {
+            self.reads.push(Read { operation, found: self.found(node) });
+            return (self.reads.len() <= MOST_OPEN).then_some(());
+        }
+        let element = *self.numbers.get(&class.arguments[0])?;
+        let Element { calls, frontier } = &mut self.elements[element];
+        let adds = class.function == Function::Add;
+        let action = match (class.function, class.answer) {
+            (Function::Add | Function::Remove, Answer::Open) => {
+                calls.add_unanswered(operation, 0, adds);
+                return Some(());
+            }
+            (Function::Add | Function::Remove, Answer::Value(Symbol::NONE)) => Action::Force(adds),
+            (Function::Add, Answer::Bool(true)) => Action::Acquire(0, None),
+            (Function::Remove, Answer::Bool(true)) => Action::Release(0),
+            (Function::Add, Answer::Bool(false)) | (Function::Contains, Answer::Bool(true)) => PRESENT,
+            (_, Answer::Bool(false)) => ABSENT,
+            _ => return None,
+        };
+        calls.open.push(Open { operation, action, returns: packed.returned });
+        let own = self.branches.iter_mut().filter_map(|branch| branch.own.get_mut(&element));
+        own.chain([frontier]).for_each(|frontier| self.stepper.called(frontier, calls));
+        (calls.open.len() <= MOST_OPEN).then_some(())
+    }
+
+    fn found(&self, node: u32) -> Option<Vec<bool>> {
+        let mut found = vec![false; self.elements.len()];
+        for symbol in self.operations.history.interner().arrays().symbols(node) {
+            found[*self.numbers.get(&symbol)?] = true;
+        }
+        Some(found)
+    }
+
+    fn answer(&mut self, operation: u32) -> Option<()> {
+        self.furthest = operation;
+        // What is possible between two returns is also possible before the first of them.
+        if matches!(self.events[self.event - 1], Event::Call(_)) {
+            self.branch()?;
+        }
+        self.stepper.trails.now.1 = u32::MAX;
+        if let Some(place) = self.reads.iter().position(|read| read.operation == operation) {
+            self.reads.remove(place);
+            self.branches.retain(|branch| branch.done >> place & 1 == 1);
+            self.branches.iter_mut().for_each(|branch| branch.done = without(branch.done, place));
+        } else {
+            let element = self.numbers[&self.operations.get(operation).class.arguments[0]];
+            let Element { calls, frontier } = &mut self.elements[element];
+            let place = calls.place(operation);
+            let own = self.branches.iter_mut().filter_map(|branch| branch.own.get_mut(&element));
+            own.chain([frontier]).try_for_each(|frontier| self.stepper.returned(frontier, calls, place))?;
+            calls.open.remove(place);
+            self.branches.retain(|branch| !branch.frontier(&self.elements, element).is_empty());
+        }
+        self.merge();
+        Some(())
+    }
+
+    /// Adds a branch for each sequence of open reads that can take place now.
+    fn branch(&mut self) -> Option<()> {
+        let mut next = 0;
+        while let Some(&Branch { done, .. }) = self.branches.get(next) {
+            for place in (0..self.reads.len()).filter(|place| done >> place & 1 == 0) {
+                self.read(next, place)?;
+            }
+            next += 1;
+        }
+        Some(())
+    }
+
+    /// Adds the branch in which the read at this place follows branch `from` now, if that is possible and new.
+    fn read(&mut self, from: usize, place: usize) -> Option<()> {
+        let Read { operation, found: Some(ref found) } = self.reads[place] else { return Some(()) };
+        let mut branch = self.branches[from].clone();
+        self.stepper.trails.now.1 = 2 * branch.done.count_ones();
+        self.stepper.steps += 1 + found.len() as u64 / 32;
+        for (element, &is_found) in found.iter().enumerate() {
+            let frontier = branch.frontier(&self.elements, element);
+            if frontier.iter().all(|at| at.is_held() == is_found) {
+                continue;
+            }
+            // For this element, the read is a `contains` that is called and returns at once.
+            let mut frontier = frontier.to_vec();
+            let calls = &mut self.elements[element].calls;
+            calls.open.push(Open { operation, action: if is_found { PRESENT } else { ABSENT }, returns: 0 });
+            self.stepper.called(&mut frontier, calls);
+            self.stepper.returned(&mut frontier, calls, calls.open.len() - 1)?;
+            calls.open.pop();
+            if frontier.is_empty() {
+                return Some(());
+            }
+            branch.own.insert(element, frontier);
+        }
+        branch.done |= 1 << place;
+        self.stepper.trails.now.1 += 1;
+        self.stepper.trails.push(&mut branch.last, operation);
+        if !self.branches.iter().any(|known| known.subsumes(&branch, &self.elements)) {
+            self.branches.push(branch);
+        }
+        (self.branches.len() <= MOST_BRANCHES).then_some(())
+    }
+
+    /// Drops the branches that others subsume. If one is left, its frontiers become the shared ones.
+    fn merge(&mut self) {
+        for branch in std::mem::take(&mut self.branches) {
+            self.stepper.steps += self.branches.len() as u64;
+            if !self.branches.iter().any(|known| known.subsumes(&branch, &self.elements)) {
+                self.branches.retain(|known| !branch.subsumes(known, &self.elements));
+                self.branches.push(branch);
+            }
+        }
+        if let [only] = &mut self.branches[..] {
+            for (element, frontier) in std::mem::take(&mut only.own) {
+                self.elements[element].frontier = frontier;
+            }
+        }
+    }
+
+    fn order(&self, branch: &Branch) -> Vec<u32> {
+        let trails = &self.stepper.trails;
+        let mut order = trails.until(branch.last);
+        for element in 0..self.elements.len() {
+            let of_element = trails.of(&branch.frontier(&self.elements, element)[0]).into_iter();
+            order.extend(
+                of_element.filter(|(_, it)| self.operations.get(*it).class.function != Function::Read),
+            );
+        }
+        order.sort_by_key(|(moment, _)| *moment);
+        order.into_iter().map(|(_, operation)| operation).collect()
+    }
+}
+
+impl Specialist for Sweep<'_> {
+    fn advance(&mut self, steps: &mut u64) -> Option<End> {
+        let Some(branch) = self.branches.first() else { return Some(End::Refuted) };
+        self.stepper.trails.now = (self.event as u32, 0);
+        let taken = match self.events.get(self.event) {
+            Some(&Event::Call(operation)) => self.call(operation),
+            Some(&Event::Return(operation)) => self.answer(operation),
+            None => return Some(End::Order(self.order(branch))),
+        };
+        self.event += 1;
+        *steps += std::mem::take(&mut self.stepper.steps);
+        taken.is_none().then_some(End::GaveUp)
+    }
+
+    fn furthest(&self) -> u32 {
+        self.furthest
+    }
+
+    fn bytes(&self) -> usize {
+        let frontiers =
+            self.elements.len() + self.branches.iter().map(|branch| branch.own.len()).sum::<usize>();
+        self.stepper.trails.bytes() + frontiers * (size_of::<Element>() + 4 * size_of::<Configuration>())
+    }
+}

@@ -1,0 +1,100 @@
+//! Counters and banks: a search from read to read. A counter is a bank with one account.
+//!
+//! A read tells the whole state, and changes commute. So between two reads it matters *which* changes took place, and hardly in which
+//! order: they must add up to the difference of the reads. That is a subset sum, which makes these types NP-complete, but a small one
+//! while few operations are open or unanswered.
+//!
+//! [`ledger`] has the operations as sums, [`walk`] searches, [`subset`] finds the changes, and [`cut`] puts them in order.
+//!
+//! To refute a history, a walk has to try all of its past. So when the walk stalls, the last operations are also judged by themselves,
+//! from a read on, with every operation without an answer still to spend. If they have no order, the whole has none.
+mod cut;
+mod ledger;
+mod subset;
+mod walk;
+
+use self::{ledger::Ledger, walk::Walk};
+use super::{End, Specialist};
+use crate::{Options, fast::Operations};
+
+/// The first excerpt is judged after so many steps without headway, and begins so many operations before the furthest one.
+const STALL: u64 = 20_000;
+const EXCERPT: u32 = 16;
+
+pub(super) struct Sums {
+    walk: Walk,
+    /// A read that is wrong in every order, so that the walk is not needed.
+    out_of_range: Option<u32>,
+    /// The steps of the walk since its last headway, and how many excerpts were judged since.
+    stalled: u64,
+    excerpts: u32,
+    /// The walk over an excerpt, and the count of steps at which it is given up.
+    excerpt: Option<(Walk, u64)>,
+}
+
+impl Sums {
+    pub(super) fn new(operations: Operations<'_>) -> Option<Self> {
+        let ledger = Ledger::of(operations)?;
+        let out_of_range = ledger.out_of_range(&operations.events()).map(|(read, _)| read);
+        Some(Sums { walk: Walk::new(ledger), out_of_range, stalled: 0, excerpts: 0, excerpt: None })
+    }
+}
+
+impl Specialist for Sums {
+    fn advance(&mut self, steps: &mut u64) -> Option<End> {
+        if self.out_of_range.is_some() {
+            return Some(End::Refuted);
+        }
+        if let Some((excerpt, until)) = &mut self.excerpt {
+            match excerpt.advance(steps) {
+                Some(End::Refuted) => return Some(End::Refuted),
+                None if *steps < *until => {}
+                _ => self.excerpt = None,
+            }
+            return None;
+        }
+        let (furthest, before) = (self.furthest(), *steps);
+        let end = self.walk.advance(steps);
+        self.stalled += *steps - before;
+        if self.furthest() != furthest {
+            (self.stalled, self.excerpts) = (0, 0);
+        } else if self.stalled >> (2 * self.excerpts) > STALL {
+            let ledger = self.walk.ledger.excerpt(furthest, EXCERPT << self.excerpts);
+            self.excerpt = ledger.map(|ledger| (Walk::refuting(ledger), *steps + self.stalled / 2));
+            self.excerpts += 1;
+        }
+        end
+    }
+
+    fn furthest(&self) -> u32 {
+        self.out_of_range.unwrap_or(self.walk.furthest())
+    }
+
+    fn bytes(&self) -> usize {
+        self.walk.bytes() + self.excerpt.as_ref().map_or(0, |(walk, _)| walk.bytes())
+    }
+}
+
+/// The answered operations of a short excerpt that ends with `last` and has no order, whatever came before it.
+pub(crate) fn refuted_excerpt(operations: Operations<'_>, last: u32, options: &Options) -> Option<Vec<u32>> {
+    let whole = Ledger::of(operations)?;
+    if let Some((_, earlier)) = whole.out_of_range(&operations.events()).filter(|(read, _)| *read == last) {
+        return Some(earlier.into_iter().chain([last]).collect());
+    }
+    [1, 2, 4, 8, 16, 32, 64, 128].into_iter().find_map(|length| {
+        let (mut walk, mut steps) = (Walk::refuting(whole.excerpt(last, length)?), 0);
+        while steps < 5 * STALL && options.exceeded(walk.bytes()).is_none() {
+            if let Some(end) = walk.advance(&mut steps) {
+                let locals = walk.ledger.entries.iter().map(|entry| entry.local);
+                let first = whole.read_before(last, length)?;
+                let mut kept = locals
+                    .filter(|&local| !operations.get(local).is_open())
+                    .chain([first])
+                    .collect::<Vec<_>>();
+                kept.sort_unstable();
+                return (end == End::Refuted).then_some(kept);
+            }
+        }
+        None
+    })
+}

@@ -1,0 +1,167 @@
+//! Which entries of a ledger have taken place, and the orders in which chosen changes can follow.
+use std::sync::Arc;
+
+use super::{
+    ledger::{Balances, Effect, Ledger, NEVER},
+    subset::Fuel,
+};
+use crate::hash::FastSet;
+
+/// The answered entries that have taken place, and the balances after them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Position {
+    /// The entries from here on cannot take place before one of `open` has.
+    pub(super) next: u32,
+    /// The answered entries before `next` that have not taken place, in ascending order.
+    pub(super) open: Vec<u32>,
+    /// `None` until the first read, if the start is not known.
+    pub(super) balances: Option<Balances>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Cut {
+    pub(super) at: Position,
+    /// How many entries without an answer took place, of each kind.
+    pub(super) used: Arc<[u32]>,
+}
+
+/// Changes, and the read that follows them.
+#[derive(PartialEq)]
+pub(super) struct Leap {
+    /// In ascending order.
+    pub(super) changes: Vec<u32>,
+    /// `None`: the end of the history follows.
+    pub(super) read: Option<u32>,
+}
+
+/// A cut, and the entries that led to it from the cut before.
+pub(super) type Arrival = (Cut, Vec<u32>);
+
+impl Cut {
+    pub(super) fn start(ledger: &Ledger) -> Arrival {
+        let at = Position { next: 0, open: Vec::new(), balances: ledger.start.clone() };
+        let (mut cut, mut order) = (Cut { at, used: vec![0; ledger.unanswered.len()].into() }, Vec::new());
+        cut.settle(ledger, true, &mut order);
+        (cut, order)
+    }
+
+    /// From here to the next read, every transfer counts as covered and every test as right.
+    pub(super) fn forget_balances(&mut self, ledger: &Ledger) {
+        self.at.balances = None;
+        self.settle(ledger, false, &mut Vec::new());
+    }
+
+    /// The first return of an entry that has not taken place.
+    pub(super) fn deadline(&self, ledger: &Ledger) -> u64 {
+        self.at.open.iter().map(|&open| ledger.get(open).returned).min().unwrap_or(NEVER)
+    }
+
+    /// The answered entries that were called by `time`, and have not taken place.
+    pub(super) fn left(&self, ledger: &Ledger, time: u64) -> impl Iterator<Item = u32> {
+        let all = self.at.open.iter().copied().chain(self.at.next..ledger.entries.len() as u32);
+        all.take_while(move |&it| ledger.get(it).call <= time).filter(|&it| ledger.get(it).returned != NEVER)
+    }
+
+    /// Takes in the calls up to the deadline. Tests that are right take place at once, and so do reads if `with_reads`.
+    fn settle(&mut self, ledger: &Ledger, with_reads: bool, order: &mut Vec<u32>) {
+        let balances = self.at.balances.clone();
+        let is_right = |number: u32| match ledger.get(number).effect {
+            Effect::Test { account, amount, is_covered } => {
+                balances.as_ref().is_none_or(|it| (it[account] >= amount) == is_covered)
+            }
+            Effect::Read { ref found, adds: 0 } => with_reads && balances.as_ref() == Some(found),
+            _ => false,
+        };
+        order.extend(self.at.open.extract_if(.., |open| is_right(*open)));
+        let mut deadline = self.deadline(ledger);
+        while let Some(entry) =
+            ledger.entries.get(self.at.next as usize).filter(|entry| entry.call <= deadline)
+        {
+            match entry.returned {
+                NEVER => {}
+                _ if is_right(self.at.next) => order.push(self.at.next),
+                returned => {
+                    self.at.open.push(self.at.next);
+                    deadline = deadline.min(returned);
+                }
+            }
+            self.at.next += 1;
+        }
+    }
+
+    /// The cut after this change or read, if it can take place now. The caller knows that a read is right.
+    fn after(&self, ledger: &Ledger, number: u32, order: &mut Vec<u32>) -> Option<Cut> {
+        let entry = ledger.get(number);
+        let mut cut = (number < self.at.next).then(|| self.clone())?;
+        if let Effect::Change(change) = entry.effect {
+            if entry.returned == NEVER {
+                let kind = ledger.unanswered.partition_point(|(other, _)| *other < change);
+                ledger.unanswered[kind].1.get(cut.used[kind] as usize).filter(|next| **next == number)?;
+                Arc::make_mut(&mut cut.used)[kind] += 1;
+            }
+            if let Some(balances) = &mut cut.at.balances {
+                if change.needs_cover && change.from.is_some_and(|from| balances[from] < change.amount) {
+                    return None;
+                }
+                change.apply(Arc::make_mut(balances), 1);
+            }
+        } else {
+            cut.at.balances = ledger.after(number);
+        }
+        cut.at.open.retain(|&open| open != number);
+        order.push(number);
+        cut.settle(ledger, ledger.found(number).is_some(), order);
+        Some(cut)
+    }
+
+    /// Pushes the cuts in which a leap can end. They differ only in which tests came out right on the way, so one order is enough
+    /// unless it misses a test. `None`: the fuel is used up, and cuts may be missing.
+    pub(super) fn leap(
+        &self,
+        ledger: &Ledger,
+        leap: &Leap,
+        fuel: &mut Fuel,
+        arrivals: &mut Vec<Arrival>,
+    ) -> Option<()> {
+        let unanswered =
+            leap.changes.iter().copied().filter(|&it| ledger.get(it).returned == NEVER).collect::<Vec<_>>();
+        let (mut order, mut failed) = (Vec::new(), FastSet::default());
+        // Each step of the path has its cut, the length of the order there, and how many candidates were tried.
+        let mut path = vec![(self.clone(), 0, 0)];
+        loop {
+            let is_complete = path.len() > leap.changes.len();
+            let Some((cut, length, tried)) = path.last_mut() else { return Some(()) };
+            fuel.burn(16)?;
+            order.truncate(*length);
+            let open = cut.at.open.iter().filter(|open| leap.changes.binary_search(open).is_ok());
+            if is_complete {
+                let end = match leap.read {
+                    Some(read) => cut.after(ledger, read, &mut order),
+                    None => cut.at.open.is_empty().then(|| cut.clone()),
+                };
+                arrivals.extend(end.map(|end| (end, order.clone())));
+                if !cut.at.open.iter().any(|&open| self.may_pass(ledger, open, leap)) {
+                    return Some(());
+                }
+            } else if let Some(&candidate) = open.chain(&unanswered).nth(*tried) {
+                *tried += 1;
+                let next = cut.after(ledger, candidate, &mut order).filter(|next| !failed.contains(next));
+                path.extend(next.map(|next| (next, order.len(), 0)));
+                continue;
+            }
+            failed.extend(path.pop().map(|(cut, ..)| cut));
+        }
+    }
+
+    /// Whether this entry is a test that may be right at some point of a leap from here.
+    pub(super) fn may_pass(&self, ledger: &Ledger, number: u32, leap: &Leap) -> bool {
+        let Effect::Test { account, amount, is_covered } = ledger.get(number).effect else { return false };
+        let Some(balances) = &self.at.balances else { return true };
+        let changes = leap.changes.iter().filter_map(|&it| match ledger.get(it).effect {
+            Effect::Change(change) => Some(change.parts()),
+            _ => None,
+        });
+        let helpful = changes.flatten().filter(|&(it, by)| it == account && (by > 0) == is_covered);
+        (balances[account] + helpful.map(|(_, by)| by).sum::<i64>() >= amount) == is_covered
+    }
+}

@@ -1,0 +1,136 @@
+//! Which of some changes add up to a given difference of balances?
+//!
+//! The changes are decided account by account, so that a wrong choice shows as soon as all changes of one account are decided.
+use std::ops::RangeInclusive;
+
+use super::ledger::Change;
+
+/// Equal changes, of which any number takes place, counted from the first. Those with an answer stand first.
+pub(super) struct Group<'a> {
+    pub(super) change: Change,
+    pub(super) answered: &'a [u32],
+    pub(super) unanswered: &'a [u32],
+}
+
+impl Group<'_> {
+    fn len(&self) -> usize {
+        self.answered.len() + self.unanswered.len()
+    }
+}
+
+/// The work that one piece of a search may still do.
+pub(super) struct Fuel(pub(super) u64);
+
+impl Fuel {
+    /// `None`: the fuel is used up.
+    pub(super) fn burn(&mut self, work: usize) -> Option<()> {
+        self.0 = self.0.saturating_sub(work as u64);
+        (self.0 > 0).then_some(())
+    }
+}
+
+/// The recursion is as deep as there are groups.
+const MOST_GROUPS: usize = 1_000;
+
+/// Calls `visit` with each choice of changes that adds up to `difference`, and has so many without an answer. Without a difference,
+/// every choice counts. `None`: the fuel is used up, or `visit` returned `None`.
+pub(super) fn each(
+    mut groups: Vec<Group<'_>>,
+    difference: Option<Vec<i64>>,
+    unanswered: RangeInclusive<usize>,
+    fuel: &mut Fuel,
+    visit: &mut dyn FnMut(&[u32], &mut Fuel) -> Option<()>,
+) -> Option<()> {
+    let rest = difference.unwrap_or_default();
+    fuel.burn(if groups.len() > MOST_GROUPS { usize::MAX } else { 4 * groups.len() + rest.len() + 16 })?;
+    let mut room = rest.into_iter().map(|rest| (rest, -rest)).collect::<Vec<_>>();
+    if !room.is_empty() {
+        for group in &groups {
+            for (account, amount) in group.change.parts() {
+                let (above, below) = &mut room[account];
+                *(if amount < 0 { above } else { below }) += amount.abs() * group.len() as i64;
+            }
+        }
+        if room.iter().any(|&(above, below)| above < 0 || below < 0) {
+            return Some(());
+        }
+        sort(&mut groups, room.len());
+    }
+    Solver { room, chosen: Vec::new(), unanswered, fuel, visit }.decide(&groups, 0)
+}
+
+/// Puts first the groups of the account that has the fewest, and so on with the rest.
+fn sort(groups: &mut [Group<'_>], accounts: usize) {
+    let mut degrees = vec![0_u32; accounts];
+    groups.iter().flat_map(|group| group.change.parts()).for_each(|(account, _)| degrees[account] += 1);
+    let mut sorted = 0;
+    while let Some(next) = (0..accounts).filter(|&it| degrees[it] > 0).min_by_key(|&it| degrees[it]) {
+        let unsorted = sorted..groups.len();
+        for place in unsorted {
+            let change = groups[place].change;
+            if change.to == next || change.from == Some(next) {
+                change.parts().for_each(|(account, _)| degrees[account] -= 1);
+                groups.swap(sorted, place);
+                sorted += 1;
+            }
+        }
+    }
+}
+
+struct Solver<'a> {
+    /// For each account, how far the wanted sum is above the least that is still possible, and below the greatest. Empty if any sum
+    /// will do.
+    room: Vec<(i64, i64)>,
+    chosen: Vec<u32>,
+    unanswered: RangeInclusive<usize>,
+    fuel: &'a mut Fuel,
+    visit: &'a mut dyn FnMut(&[u32], &mut Fuel) -> Option<()>,
+}
+
+impl Solver<'_> {
+    /// Decides how many of each group take place. So far, `unanswered` changes without an answer are chosen.
+    fn decide(&mut self, groups: &[Group<'_>], unanswered: usize) -> Option<()> {
+        let Some((group, rest)) = groups.split_first() else {
+            return if self.unanswered.contains(&unanswered) {
+                (self.visit)(&self.chosen, self.fuel)
+            } else {
+                Some(())
+            };
+        };
+        self.fuel.burn(1)?;
+        let (all, answered) = (group.len(), group.answered.len());
+        let (mut least, mut most) =
+            (0, answered + group.unanswered.len().min(self.unanswered.end() - unanswered));
+        for (account, amount) in group.change.parts() {
+            let Some(&(above, below)) = self.room.get(account) else { continue };
+            let (to_take, to_leave) = if amount > 0 { (above, below) } else { (below, above) };
+            // The first two cases spare a division, which takes longer than all the rest.
+            let fitting = |room: i64| match amount.abs() {
+                size if room >= size * all as i64 => all,
+                size if room < size => 0,
+                size => (room / size) as usize,
+            };
+            (least, most) = (least.max(all - fitting(to_leave)), most.min(fitting(to_take)));
+        }
+        let before = self.chosen.len();
+        for count in least..most + 1 {
+            let (taken, left) = (count as i64, (all - count) as i64);
+            self.chosen.extend(group.answered.iter().chain(group.unanswered).take(count));
+            self.narrow(group.change, taken, left);
+            self.decide(rest, unanswered + count.saturating_sub(answered))?;
+            self.narrow(group.change, -taken, -left);
+            self.chosen.truncate(before);
+        }
+        Some(())
+    }
+
+    fn narrow(&mut self, change: Change, taken: i64, left: i64) {
+        for (account, amount) in change.parts() {
+            if let Some((above, below)) = self.room.get_mut(account) {
+                let (to_take, to_leave) = if amount > 0 { (above, below) } else { (below, above) };
+                *to_take -= amount.abs() * taken;
+                *to_leave -= amount.abs() * left;
+            }
+        }
+    }
+}

@@ -1,0 +1,381 @@
+//! The search from read to read. It always goes on from the cut that has come furthest.
+//!
+//! From each cut it tries first the leaps that spend no operation without an answer, and short leaps before long ones. A position is
+//! not entered again with more of these operations spent.
+use std::{cmp::Reverse, collections::BTreeMap, ops::RangeInclusive, sync::Arc};
+
+use super::{
+    cut::{Arrival, Cut, Leap, Position},
+    ledger::{Effect, Ledger, NEVER},
+    subset::{self, Fuel, Group},
+};
+use crate::{
+    hash::FastMap,
+    specialized::{End, Specialist},
+};
+
+/// How many operations without an answer a leap spends, in each round of a frame.
+const ROUNDS: [RangeInclusive<usize>; 3] = [0..=0, 1..=2, 3..=usize::MAX];
+/// The fuel for one piece of work: that of some ten milliseconds.
+const FUEL: u64 = 8_000_000;
+/// So much fuel takes about as long as a step of the general search.
+const FUEL_PER_STEP: u64 = 16;
+
+/// Almost any read of a counter can be explained by unanswered increments, and that this was wrong shows only much later. So a leap that
+/// spends one waits until the search has gone back by so many entries.
+const SPENDING_DELAY: u32 = 32;
+/// Which of them make up a sum matters only if fewer than `SCARCE` of one amount are left. Other variants of a position wait longer.
+const VARIANT_DELAY: u32 = 1_000;
+const SCARCE: usize = 2;
+/// A walk that only refutes does not count the unanswered increments of an amount of which there are more than this.
+const PLENTY: usize = 12;
+
+pub(super) struct Walk {
+    pub(super) ledger: Ledger,
+    /// The cuts with something left to try, by how far they have come and by their places in `orders`.
+    frames: BTreeMap<(u32, usize), Frame>,
+    /// For each cut that was entered, the place of the cut before it and the entries between the two.
+    orders: Vec<(Option<usize>, Vec<u32>)>,
+    /// The ends of leaps with too many orders to try, as if every transfer were covered and every test right. They are entered last,
+    /// and from then on the walk can only refute.
+    unproven: Vec<Arrival>,
+    can_find: bool,
+    /// For each position, the counts of operations without an answer with which it was entered.
+    seen: FastMap<Position, Vec<Arc<[u32]>>>,
+    /// The latest return that the search depended on, and its entry.
+    furthest: Option<(u64, u32)>,
+    /// Whether the fuel was always enough. Otherwise an exhausted walk refutes nothing.
+    is_exact: bool,
+    bytes: usize,
+}
+
+struct Frame {
+    cut: Cut,
+    /// The next of [`ROUNDS`].
+    round: usize,
+    /// The last round is the dearest, so it takes one read at a time: this one is next.
+    read: usize,
+    /// The frame waits until the search has gone back by so many entries.
+    delay: u32,
+    /// The leaps of this round that are left to try, the best last.
+    leaps: Vec<Leap>,
+}
+
+/// Which changes come before a read: all that returned before `from`, and any that were called by `until`.
+#[derive(Clone, Copy)]
+struct Span {
+    from: u64,
+    until: u64,
+    /// Equal changes that were called by this time can be exchanged, so that the one that returns first takes place first.
+    symmetric: u64,
+}
+
+impl Walk {
+    pub(super) fn new(ledger: Ledger) -> Self {
+        let (start, bytes) = (Cut::start(&ledger), 2 * size_of_val(&ledger.entries[..]));
+        let mut walk = Walk {
+            ledger,
+            frames: BTreeMap::new(),
+            orders: Vec::new(),
+            unproven: Vec::new(),
+            can_find: true,
+            seen: FastMap::default(),
+            furthest: None,
+            is_exact: true,
+            bytes,
+        };
+        walk.enter(None, start);
+        walk
+    }
+
+    /// A walk that gives up where it would find an order.
+    pub(super) fn refuting(ledger: Ledger) -> Self {
+        Walk { can_find: false, ..Walk::new(ledger) }
+    }
+
+    fn enter(&mut self, before: Option<usize>, (mut cut, order): Arrival) {
+        if self.ledger.is_counter && !self.can_find {
+            // A walk that only refutes may be generous, and so need not tell apart the ways to spend what is plentiful.
+            let kinds = self.ledger.unanswered.iter().zip(&*cut.used);
+            cut.used = kinds.map(|((_, all), &used)| if all.len() > PLENTY { 0 } else { used }).collect();
+        }
+        let is_within = |few: &[u32], many: &[u32]| few.iter().zip(many).all(|(few, many)| few <= many);
+        let known = self.seen.entry(cut.at.clone()).or_default();
+        if !known.iter().any(|used| is_within(used, &cut.used)) {
+            let is_variant = self.ledger.is_counter
+                && known.iter().any(|used| {
+                    let mut both = supply(&self.ledger, cut.at.next, used).zip(supply(
+                        &self.ledger,
+                        cut.at.next,
+                        &cut.used,
+                    ));
+                    both.all(|(old, new)| old >= new.min(SCARCE))
+                });
+            let delay = if is_variant { VARIANT_DELAY } else { 0 };
+            known.retain(|used| !is_within(&cut.used, used));
+            known.push(cut.used.clone());
+            self.bytes += 4 * (size_of::<Position>() + cut.at.open.len() + cut.used.len() + order.len());
+            let key = (cut.at.next.saturating_sub(delay), self.orders.len());
+            self.frames.insert(key, Frame { cut, round: 0, read: 0, delay, leaps: Vec::new() });
+            self.orders.push((before, order));
+        }
+    }
+
+    /// The operations that lead to the cut at this place of `orders`.
+    fn order(&self, last: usize) -> Vec<u32> {
+        let places = std::iter::successors(Some(last), |&place| self.orders[place].0).collect::<Vec<_>>();
+        places
+            .iter()
+            .rev()
+            .flat_map(|&place| &self.orders[place].1)
+            .map(|&number| self.ledger.get(number).local)
+            .collect()
+    }
+
+    /// The cuts in which a leap ends, the best last.
+    fn follow(&mut self, cut: &Cut, leap: &Leap, fuel: &mut Fuel) -> Vec<Arrival> {
+        let mut arrivals = Vec::new();
+        let mut share = Fuel(FUEL / 256 + 1_000 * leap.changes.len() as u64);
+        let whole = share.0;
+        if cut.leap(&self.ledger, leap, &mut share, &mut arrivals).is_none() {
+            let mut unchecked = cut.clone();
+            unchecked.forget_balances(&self.ledger);
+            self.is_exact &= unchecked.leap(&self.ledger, leap, fuel, &mut self.unproven).is_some();
+        }
+        fuel.0 = fuel.0.saturating_sub(whole - share.0);
+        arrivals.sort_by_key(|(_, order)| order.len());
+        arrivals
+    }
+
+    fn depend_on(&mut self, number: u32) {
+        self.furthest = self.furthest.max(Some((self.ledger.get(number).returned, number)));
+    }
+
+    /// The reads that may come next, and the time by which one must have. `None` stands for the end, if no read is left.
+    fn next_reads(&mut self, cut: &Cut) -> (Vec<Option<u32>>, u64) {
+        let ledger = &self.ledger;
+        let (is_read, returned) =
+            (|it: &u32| ledger.found(*it).is_some(), |it: &u32| ledger.get(*it).returned);
+        let open = cut.at.open.iter().copied().filter(is_read);
+        let Some(due) = open.chain(ledger.due_read[cut.at.next as usize]).min_by_key(returned) else {
+            let last = cut.left(ledger, NEVER).max_by_key(returned).expect("the walk is not at its end");
+            self.depend_on(last);
+            return (vec![None], NEVER);
+        };
+        let until = returned(&due);
+        let mut reads = cut.left(ledger, until).filter(is_read).collect::<Vec<_>>();
+        reads.sort_by_key(returned);
+        if ledger.only_grows {
+            // The least sum comes first. Of equal ones the first that was called can, and the others follow it eagerly.
+            reads =
+                Vec::from_iter(reads.into_iter().min_by_key(|&it| (ledger.found(it), ledger.adds(it), it)));
+            self.depend_on(reads[0]);
+        }
+        self.depend_on(due);
+        (reads.into_iter().map(Some).collect(), until)
+    }
+
+    /// Lists the leaps of a frame's next round. `None`: the fuel is used up.
+    fn list_leaps(&mut self, frame: &mut Frame, fuel: &mut Fuel) -> Option<()> {
+        let Frame { cut, leaps, .. } = frame;
+        let round = frame.round;
+        frame.round += 1;
+        let (mut reads, until) = self.next_reads(cut);
+        if frame.round == ROUNDS.len() {
+            frame.read += 1;
+            frame.round -= usize::from(frame.read < reads.len());
+            reads = vec![reads[frame.read - 1]];
+        }
+        for &read in &reads {
+            let (ledger, before) = (&self.ledger, leaps.len());
+            for span in self.spans(cut, read, until) {
+                self.choices(cut, read, span, ROUNDS[round].clone(), fuel, &mut |mut changes| {
+                    changes.sort_unstable();
+                    leaps.extend(Some(Leap { changes, read }).filter(|leap| keeps_time(ledger, cut, leap)));
+                    Some(())
+                })?;
+            }
+            // A read that was passed over by mistake would otherwise be missed only when it returns.
+            if let Some(read) = read.filter(|_| round == 0 && reads.len() > 1 && leaps.len() == before)
+                && !self.may_reach(cut, read, fuel)
+            {
+                self.depend_on(read);
+                leaps.clear();
+                frame.round = ROUNDS.len();
+                break;
+            }
+        }
+        Some(())
+    }
+
+    /// Increments need no cover, so all that are open at the moment of a read are symmetric: a counter gets a span for each moment.
+    fn spans(&self, cut: &Cut, read: Option<u32>, until: u64) -> Vec<Span> {
+        let ledger = &self.ledger;
+        let from = read.map_or(NEVER, |read| ledger.get(read).call);
+        if !ledger.is_counter || read.is_none() {
+            return vec![Span { from, until, symmetric: cut.deadline(ledger) }];
+        }
+        let returns = cut.left(ledger, until).map(|it| ledger.get(it).returned);
+        let mut moments = returns.filter(|time| (from..=until).contains(time)).collect::<Vec<_>>();
+        moments.sort_unstable();
+        moments.dedup();
+        moments.into_iter().map(|time| Span { from: time, until: time, symmetric: time }).collect()
+    }
+
+    /// Whether the changes that are left may add up to what a read found, now or after other reads.
+    fn may_reach(&self, cut: &Cut, read: u32, fuel: &mut Fuel) -> bool {
+        let (from, until) = (self.ledger.get(read).call, self.ledger.get(read).returned);
+        let span = Span { from, until, symmetric: until };
+        let mut share = Fuel(fuel.0 / 64);
+        fuel.0 -= share.0;
+        // Increments that were told their sums are not among the choices, though they may come before the read.
+        let may = cut.left(&self.ledger, until).any(|it| self.ledger.adds(it) != 0)
+            || [0..=0, 1..=usize::MAX]
+                .into_iter()
+                .any(|round| self.choices(cut, Some(read), span, round, &mut share, &mut |_| None).is_none());
+        fuel.0 += share.0;
+        may
+    }
+
+    /// Calls `visit` with each set of changes that leads from the balances of a cut to those of a read.
+    fn choices(
+        &self,
+        cut: &Cut,
+        read: Option<u32>,
+        span: Span,
+        unanswered: RangeInclusive<usize>,
+        fuel: &mut Fuel,
+        visit: &mut dyn FnMut(Vec<u32>) -> Option<()>,
+    ) -> Option<()> {
+        let ledger = &self.ledger;
+        let ends = read.and_then(|read| ledger.found(read)).zip(cut.at.balances.as_ref());
+        let mut difference =
+            ends.map(|(to, from)| to.iter().zip(&**from).map(|(to, from)| to - from).collect::<Vec<_>>());
+        let (mut certain, mut optional) = (Vec::new(), Vec::new());
+        for number in cut.left(ledger, span.until) {
+            let entry = ledger.get(number);
+            let Effect::Change(change) = entry.effect else { continue };
+            if entry.returned < span.from {
+                certain.push(number);
+                difference.iter_mut().for_each(|difference| change.apply(difference, -1));
+            } else {
+                // A change that was called too late for the symmetry is a group of its own.
+                optional.push((
+                    (change, (entry.call > span.symmetric).then_some(number)),
+                    entry.returned,
+                    number,
+                ));
+            }
+        }
+        fuel.burn(certain.len())?;
+        optional.sort_unstable();
+        let numbers = optional.iter().map(|(.., number)| *number).collect::<Vec<_>>();
+        let (mut groups, mut rest) = (Vec::new(), &numbers[..]);
+        for alike in optional.chunk_by(|one, other| one.0 == other.0) {
+            let ((change, _), ..) = alike[0];
+            groups.push(Group { change, answered: &rest[..alike.len()], unanswered: &[] });
+            rest = &rest[alike.len()..];
+        }
+        let answered = groups.len();
+        for ((change, all), &used) in
+            ledger.unanswered.iter().zip(&*cut.used).take_while(|_| *unanswered.end() > 0)
+        {
+            let left = &all[used as usize..];
+            let left = &left[..left.partition_point(|&it| ledger.get(it).call <= span.until)];
+            let is_alike = |group: &&mut Group<'_>| {
+                group.change == *change && ledger.get(group.answered[0]).call <= span.symmetric
+            };
+            match groups[..answered].iter_mut().find(is_alike) {
+                Some(group) => group.unanswered = left,
+                None if left.is_empty() => {}
+                None => groups.push(Group { change: *change, answered: &[], unanswered: left }),
+            }
+        }
+        subset::each(groups, difference, unanswered, fuel, &mut |chosen, fuel| {
+            fuel.burn(32 + certain.len() + chosen.len())?;
+            visit([&certain, chosen].concat())
+        })
+    }
+}
+
+/// Whether a leap leaves out nothing that had returned when one of its entries was called.
+fn keeps_time(ledger: &Ledger, cut: &Cut, leap: &Leap) -> bool {
+    let Some(last) = leap.changes.last().copied().max(leap.read) else { return true };
+    let time = ledger.get(last).call;
+    // The tests that lie further ahead are left to `Cut::leap`: in a long leap there are many.
+    let is_test = |it: u32| {
+        if it < cut.at.next {
+            cut.may_pass(ledger, it, leap)
+        } else {
+            matches!(ledger.get(it).effect, Effect::Test { .. })
+        }
+    };
+    cut.left(ledger, time)
+        .all(|it| ledger.get(it).returned >= time || leap.changes.binary_search(&it).is_ok() || is_test(it))
+}
+
+/// Of each kind, how many entries without an answer were called before entry `next`, and are not `used`.
+fn supply<'a>(ledger: &'a Ledger, next: u32, used: &'a [u32]) -> impl Iterator<Item = usize> {
+    ledger
+        .unanswered
+        .iter()
+        .zip(used)
+        .map(move |((_, all), &used)| all.partition_point(|&it| it < next) - used as usize)
+}
+
+/// Leaps are tried in the order of this key.
+fn rank(ledger: &Ledger, leap: &Leap) -> impl Ord + use<> {
+    let returns = leap.changes.iter().map(|&it| ledger.get(it).returned);
+    let unanswered = returns.clone().filter(|&time| time == NEVER).count();
+    // The leaps of a growing counter all end at one read, so only their urgency tells them apart.
+    let length = if ledger.only_grows { 0 } else { leap.changes.len() };
+    (unanswered, length, returns.filter(|&time| time != NEVER).max())
+}
+
+fn bytes_of(leap: &Leap) -> usize {
+    2 * size_of::<Leap>() + size_of_val(&leap.changes[..])
+}
+
+impl Specialist for Walk {
+    fn advance(&mut self, steps: &mut u64) -> Option<End> {
+        let Some(((_, place), mut frame)) = self.frames.pop_last() else {
+            let Some(arrival) = self.unproven.pop().filter(|_| self.is_exact) else {
+                return Some(if self.is_exact { End::Refuted } else { End::GaveUp });
+            };
+            self.can_find = false;
+            self.enter(None, arrival);
+            return None;
+        };
+        if frame.cut.at.open.is_empty() {
+            return Some(if self.can_find { End::Order(self.order(place)) } else { End::GaveUp });
+        }
+        let mut fuel = Fuel(FUEL);
+        if let Some(leap) = frame.leaps.pop() {
+            self.bytes -= bytes_of(&leap);
+            for arrival in self.follow(&frame.cut, &leap, &mut fuel) {
+                self.enter(Some(place), arrival);
+            }
+        } else {
+            self.is_exact &= self.list_leaps(&mut frame, &mut fuel).is_some();
+            frame.leaps.sort_by_cached_key(|leap| Reverse(rank(&self.ledger, leap)));
+            // The spans of a counter find many leaps several times.
+            frame.leaps.dedup();
+            self.bytes += frame.leaps.iter().map(bytes_of).sum::<usize>();
+        }
+        *steps += 1 + (FUEL - fuel.0) / FUEL_PER_STEP;
+        if !frame.leaps.is_empty() || frame.round < ROUNDS.len() {
+            let spends = frame.round > usize::from(!frame.leaps.is_empty());
+            let delay = if spends && self.ledger.is_counter { SPENDING_DELAY } else { 0 };
+            self.frames.insert((frame.cut.at.next.saturating_sub(frame.delay + delay), place), frame);
+        }
+        None
+    }
+
+    fn furthest(&self) -> u32 {
+        self.furthest.map_or(0, |(_, number)| self.ledger.get(number).local)
+    }
+
+    fn bytes(&self) -> usize {
+        self.bytes + 4 * self.frames.len() * size_of::<Frame>()
+    }
+}
