@@ -83,14 +83,6 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
     }
 }
 
-/// A linearization, if one is found within the bounds.
-pub(crate) fn linearization(history: &History, options: &Options) -> Option<Vec<usize>> {
-    match check(history, &options.clone().explain(false)) {
-        Verdict::Linearizable { order } => Some(order),
-        _ => None,
-    }
-}
-
 /// The unexplained violation of a history by its times alone, if it has one, or the bound that was met; and the steps that this took.
 pub(crate) fn refute(history: &History, options: &Options) -> (Result<Option<Violation>, Why>, u64) {
     let objects = Objects::of(history);
@@ -114,7 +106,7 @@ struct Objects<'a> {
 
 impl<'a> Objects<'a> {
     fn of(history: &'a History) -> Self {
-        Objects { history, model: history.model(), objects: objects::split(history) }
+        Objects { history, model: AnyObject::of(history), objects: objects::split(history) }
     }
 
     fn problem(&self, object: usize) -> Problem<'_> {

@@ -46,23 +46,19 @@
 //! for ever. Stores that converge do not do that. Neither model implies the other.
 use std::{fmt, str::FromStr};
 
-use crate::{DataType, History, Options, Verdict, Why, check};
+use crate::{
+    DataType, History, Options, Verdict, check,
+    sessions::{
+        bounds::Bounds,
+        facts::{self, Facts},
+        order::Time,
+        sequential,
+    },
+};
 
-mod bounds;
-mod contradiction;
-mod facts;
-mod order;
-mod relation;
-mod saturate;
-mod sequential;
 mod visible;
 
-use bounds::Bounds;
-use facts::Facts;
-use order::Time;
-pub(crate) use order::keeps_sessions;
-pub use order::verify_sequential;
-pub(crate) use sequential::{CustomOp, judge_in_time, search_in_time};
+pub use crate::sessions::{Contradiction, Judgement, order::verify_sequential};
 
 /// A promise that a history may keep.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
@@ -144,53 +140,6 @@ impl FromStr for Consistency {
     }
 }
 
-/// Whether a history keeps a model. Operations are named by their number in the history.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Judgement {
-    /// The history keeps the model.
-    Holds {
-        /// Linearizable: see [`Verdict::Linearizable`]. Sequential: an order that explains all answers, which
-        /// [`verify_sequential`] checks. Otherwise the order `co` of [this module](self). Operations without an
-        /// answer may be missing.
-        order: Vec<usize>,
-    },
-    /// The history does not keep the model.
-    Violated(Box<Contradiction>),
-    /// The check was not finished; this bound was met.
-    Unknown(Why),
-    /// The history does not say enough, for this reason.
-    NotApplicable(String),
-}
-
-impl Judgement {
-    /// Whether the model is known to hold.
-    pub fn holds(&self) -> bool {
-        matches!(self, Judgement::Holds { .. })
-    }
-
-    fn violated(reason: String, operations: Vec<usize>) -> Self {
-        Judgement::Violated(Box::new(Contradiction { reason, operations }))
-    }
-}
-
-/// Why a history does not keep a model.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Contradiction {
-    /// Why, in a sentence or two.
-    pub reason: String,
-    /// A few operations that violate the model by themselves, whatever else was done. Unless a search had to be
-    /// exhausted, none can be spared: without one of them, and what read its value, the rest is no violation.
-    pub operations: Vec<usize>,
-}
-
-impl fmt::Display for Contradiction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.reason)
-    }
-}
-
 /// Does this history keep this model?
 ///
 /// Linearizability and sequential consistency are NP-complete in general, so their checks may end undecided at a bound
@@ -198,7 +147,7 @@ impl fmt::Display for Contradiction {
 pub fn check_consistency(history: &History, model: Consistency, options: &Options) -> Judgement {
     match model {
         Consistency::Linearizable => linearizable(check(history, options)),
-        Consistency::Sequential => sequential::judge(history, options),
+        Consistency::Sequential => judge_sequential(history, options),
         weaker => {
             let bounds = Bounds::new(options);
             judge_reads(history, facts::of(history, Time::Ignored).as_ref(), weaker, &bounds)
@@ -241,6 +190,23 @@ pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, 
         }
     }
     judged
+}
+
+/// Steps that the attempt to find a linearization may take.
+const LINEARIZATION: u64 = 100_000;
+
+/// A linearization is a sequential order, and is often found sooner, so it is looked for first.
+fn judge_sequential(history: &History, options: &Options) -> Judgement {
+    let options = options.started();
+    let quick = options.clone().steps(options.steps.unwrap_or(u64::MAX).min(LINEARIZATION)).explain(false);
+    if let Verdict::Linearizable { order } = check(history, &quick) {
+        return Judgement::Holds { order };
+    }
+    sequential::judge_not_linearizable(
+        history,
+        facts::of(history, Time::Ignored).as_ref(),
+        &Bounds::new(&options),
+    )
 }
 
 /// Judges causal consistency and the session guarantees, which depend on the write that each read saw.

@@ -6,8 +6,8 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
     HistoryError, Model, Options, OrderError, Verdict, Violation, Why,
-    consistency::{CustomOp, search_in_time},
     hash::FastMap,
+    history::{Clock, Span},
     objects::merged,
     refutation::Refutation,
     search::{
@@ -18,7 +18,8 @@ use crate::{
         turns::{self, AnySearch, Cases, Decision, Progress},
         window::Interval,
     },
-    ties::{self, Clock, Span, Tied},
+    sessions::{CustomOp, search_in_time},
+    ties::{self, Tied},
 };
 
 /// One operation of one client on an object that a [`Model`] describes.

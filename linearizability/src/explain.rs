@@ -136,7 +136,7 @@ pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, opti
     }
     intervals.truncate(called);
     let steps = steps(history, object.operations.len());
-    match attempt(&history.model(), Task { intervals, classes }, steps, options).0 {
+    match attempt(&AnyObject::of(history), Task { intervals, classes }, steps, options).0 {
         Attempted::Order(order) => {
             order.iter().map(|&local| object.operations[local as usize] as usize).collect()
         }

@@ -4,7 +4,10 @@
 //! return. So the history is linearizable by construction, and a checker that denies it is wrong.
 use std::collections::BTreeMap;
 
-use crate::{DataType, History, HistoryBuilder, Op, Operation, Output, Value, model::Object};
+use crate::{
+    DataType, History, HistoryBuilder, Op, Operation, Output, Value,
+    model::{AnyObject, Object},
+};
 
 /// A keyed sequence of pseudo-random numbers (SplitMix64).
 #[derive(Clone, Debug)]
@@ -75,7 +78,7 @@ impl Workload {
             sample.push(Operation::called(0, 0, transfer)).expect("an operation of a bank");
         }
         let template = sample.finish().expect("at most one operation, of that type");
-        let object = template.model();
+        let object = AnyObject::of(&template);
         let Workload { seed, keys, .. } = *self;
         let keys = if data_type == DataType::KeyValue { keys.max(1) } else { keys };
         let mut random = Random::new(seed);

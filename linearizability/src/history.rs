@@ -7,19 +7,19 @@ use std::sync::Arc;
 use crate::{
     DataType, HistoryError, Op, Operation, Output, Return, Value,
     function::Function,
-    model::{Accounts, AnyObject, WholeSet},
     symbol::{Interner, Symbol},
-    ties::Clock,
 };
 
 mod answers;
 mod bank;
 mod builder;
 mod clock;
+mod stretched;
 mod words;
 
 pub(crate) use answers::Failed;
 pub use builder::HistoryBuilder;
+pub(crate) use stretched::{Clock, Span};
 use words::Names;
 
 /// A history that is well formed: every return comes after its call, and no client has two operations open.
@@ -52,7 +52,7 @@ pub struct History {
 
 /// What objects hold at first, besides `initial`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-enum Start {
+pub(crate) enum Start {
     /// What the type usually has, or `initial`.
     #[default]
     Usual,
@@ -218,7 +218,7 @@ impl History {
         builder.finish()
     }
 
-    /// Whether a client called when it was answered: see [`ties`](crate::ties).
+    /// Whether a client called when it was answered.
     pub(crate) fn has_ties(&self) -> bool {
         self.has_ties
     }
@@ -233,19 +233,13 @@ impl History {
         history
     }
 
-    /// Returns the model of the objects that this history is about.
-    pub(crate) fn model(&self) -> AnyObject {
-        match self.data_type {
-            DataType::Bank if self.start != Start::Usual => {
-                let balances = match &self.start {
-                    Start::Balances(balances) => Some(balances.to_vec()),
-                    _ => None,
-                };
-                AnyObject::Accounts(Accounts { balances, accounts: self.accounts })
-            }
-            DataType::Set if self.is_read_whole => AnyObject::WholeSet(WholeSet),
-            data_type => AnyObject::new(data_type, self.initial.as_ref(), self.accounts),
-        }
+    pub(crate) fn start(&self) -> &Start {
+        &self.start
+    }
+
+    /// How many accounts a bank has.
+    pub(crate) fn accounts(&self) -> usize {
+        self.accounts
     }
 
     /// Whether each element of a set is an object of its own, since no operation looks at two of them.

@@ -63,6 +63,7 @@ mod operation;
 mod options;
 mod refutation;
 mod search;
+mod sessions;
 mod specialized;
 mod symbol;
 mod ties;

@@ -18,12 +18,12 @@
 use crate::{
     History, Options, Verdict, Violation,
     check::check_as_timed,
-    consistency::{Contradiction, Judgement, judge_in_time},
+    history::{Clock, Span},
+    sessions::{Contradiction, Judgement, judge_in_time},
 };
 
 mod moments;
 
-pub(crate) use moments::{Clock, Span};
 use moments::{Moments, Plan};
 
 /// A history in which some client called when it was answered.

@@ -1,7 +1,12 @@
 //! An independent check of a linearization, in linear time: it shares no code with the search but the model.
 use thiserror::Error;
 
-use crate::{History, Op, Value, consistency::keeps_sessions, constant, hash::FastMap, model::Object};
+use crate::{
+    History, Op, Value, constant,
+    hash::FastMap,
+    model::{AnyObject, Object},
+    sessions::keeps_sessions,
+};
 
 /// Why an order is no linearization of a history.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -89,7 +94,7 @@ pub(crate) fn gives_the_answers(history: &History, order: &[usize]) -> Result<()
         return constant::contradiction(history)
             .map_or(Ok(()), |(_, number)| Err(OrderError::WrongAnswer(number)));
     }
-    let object = history.model();
+    let object = AnyObject::of(history);
     let mut states = FastMap::<(u32, Option<Value>), _>::default();
     for &number in order {
         let operation = history.operation(number);

@@ -4,14 +4,18 @@
 //! it by session order, so that a pair for each of them would add nothing.
 use std::{collections::BTreeMap, rc::Rc};
 
-use super::{
-    Consistency, Judgement,
-    bounds::Bounds,
-    contradiction::{Proof, contradiction, not_clear},
-    facts::{Facts, Source},
-    relation::{Derived, Relation, Rule},
+use super::{Consistency, Judgement};
+use crate::{
+    History,
+    hash::FastMap,
+    sessions::{
+        bounds::Bounds,
+        clocks::{Clocks, causal_order},
+        contradiction::{Proof, contradiction, not_clear},
+        facts::{Facts, Source},
+        relation::{Derived, Relation, Rule},
+    },
 };
-use crate::{History, hash::FastMap};
 
 pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds: &Bounds) -> Judgement {
     let clients = facts.clients();
@@ -56,23 +60,15 @@ fn refute(facts: &Facts, model: Consistency, bounds: &Bounds) -> Result<Vec<u32>
             .for_each(|key| Followed::new(&relation, key).derive(&mut relation, &order)),
         _ => causal_past(&mut relation, &order),
     }
-    relation.cycle_or_order().map_err(|cycle| Proof::of(&relation, &cycle))
-}
-
-/// An order that keeps session order and reads-from.
-pub(super) fn causal_order(relation: &Relation<'_>) -> Result<Vec<u32>, Proof> {
-    let facts = relation.facts;
-    let is_unwritten = |read: &u32| facts.get(*read).source == Some(Source::Nobody);
-    if let Some(read) = (0..facts.len()).find(is_unwritten) {
-        return Err(Proof::unwritten(relation, read));
-    }
-    relation.cycle_or_order().map_err(|cycle| Proof::of(relation, &cycle))
+    relation.cycle_or_order().map_err(|cycle| {
+        Proof::with_visible(&relation, &cycle, &|from, reader| via(&relation, model, from, reader))
+    })
 }
 
 /// Notes that `from` must be visible to `reader`: if it read another write, `from` comes before that one.
-fn require(relation: &mut Relation<'_>, model: Consistency, from: u32, reader: u32) {
+fn require(relation: &mut Relation<'_>, from: u32, reader: u32) {
     if let Some(to) = relation.source(reader).filter(|to| *to != from) {
-        relation.derive(Derived { from, to, reader, rule: Rule::Visible(model) });
+        relation.derive(Derived { from, to, reader, rule: Rule::Visible });
     }
 }
 
@@ -80,50 +76,6 @@ fn require(relation: &mut Relation<'_>, model: Consistency, from: u32, reader: u
 fn is_over(relation: &Relation<'_>, more: usize) -> bool {
     // A pair is also an edge in the lists of the relation.
     relation.bounds.hold(2 * size_of_val(&relation.derived[..]) + more).is_some()
-}
-
-/// For each event how many events of each client come before it.
-pub(super) struct Clocks {
-    clients: usize,
-    counts: Vec<u32>,
-}
-
-impl Clocks {
-    /// `order` keeps the relation.
-    pub(super) fn new(relation: &Relation<'_>, order: &[u32]) -> Self {
-        let clients = relation.facts.clients();
-        let mut clocks = Clocks { clients, counts: vec![0; relation.facts.events.len() * clients] };
-        for &event in order {
-            let from = relation.facts.get(event);
-            relation.for_each_successor(event, |to| clocks.follow(event, to, from.client, from.place + 1));
-        }
-        clocks
-    }
-
-    /// All of them, one event after the other.
-    pub(super) fn rows(&self) -> &[u32] {
-        &self.counts
-    }
-
-    pub(super) fn of(&self, event: u32) -> &[u32] {
-        let start = event as usize * self.clients;
-        &self.counts[start..start + self.clients]
-    }
-
-    /// Whether `from` comes before the node `to`; nothing comes before the beginning.
-    pub(super) fn contains(&self, facts: &Facts, from: u32, to: u32) -> bool {
-        let from = facts.get(from);
-        to < facts.len() && self.of(to)[from.client as usize] > from.place
-    }
-
-    fn follow(&mut self, from: u32, to: u32, client: u32, count: u32) {
-        let (from, to) = (from as usize * self.clients, to as usize * self.clients);
-        for place in 0..self.clients {
-            self.counts[to + place] = self.counts[to + place].max(self.counts[from + place]);
-        }
-        let own = &mut self.counts[to + client as usize];
-        *own = (*own).max(count);
-    }
 }
 
 /// Causal consistency: the writes that lead to a reader by `(so ∪ wr)⁺`.
@@ -137,7 +89,7 @@ fn causal_past(relation: &mut Relation<'_>, order: &[u32]) {
         let past = clocks.of(reader);
         for writer in &facts.writers[facts.get(reader).key as usize] {
             if let Some(place) = writer.before(past[writer.client as usize]) {
-                require(relation, Consistency::Causal, facts.at(writer.client, place), reader);
+                require(relation, facts.at(writer.client, place), reader);
             }
         }
     }
@@ -150,7 +102,7 @@ fn own_writes(relation: &mut Relation<'_>) {
         for event in events {
             let now = relation.facts.get(event);
             if let Some(&write) = latest.get(&now.key) {
-                require(relation, Consistency::ReadYourWrites, write, event);
+                require(relation, write, event);
             }
             if now.writes {
                 latest.insert(now.key, event);
@@ -168,7 +120,7 @@ fn earlier_reads(relation: &mut Relation<'_>) {
             let Some(source) = relation.source(event) else { continue };
             let before = latest.insert(relation.facts.get(event).key, source);
             if let Some(write) = before.filter(|write| *write != relation.beginning()) {
-                require(relation, Consistency::MonotonicReads, write, event);
+                require(relation, write, event);
             }
         }
     }
@@ -200,7 +152,7 @@ fn require_earlier(relation: &mut Relation<'_>, seen: &BTreeMap<u32, u32>, event
         let Ok(found) = writers.binary_search_by_key(client, |writer| writer.client) else { continue };
         let writer = &writers[found];
         if let Some(place) = writer.before(place) {
-            require(relation, Consistency::MonotonicWrites, facts.at(writer.client, place), event);
+            require(relation, facts.at(writer.client, place), event);
         }
     }
 }
@@ -269,12 +221,7 @@ impl Followed {
             {
                 for (writer, &place) in facts.writers[self.key as usize].iter().zip(&**visible) {
                     if place > 0 {
-                        require(
-                            relation,
-                            Consistency::WritesFollowReads,
-                            facts.at(writer.client, place - 1),
-                            event,
-                        );
+                        require(relation, facts.at(writer.client, place - 1), event);
                     }
                 }
             }
@@ -301,7 +248,7 @@ fn raise(known: &mut Latest, slots: usize, slot: usize, place: u32) {
 }
 
 /// The events by which `from` leads to `reader`, so that it must be visible to it in this model.
-pub(super) fn via(relation: &Relation<'_>, model: Consistency, from: u32, reader: u32) -> Vec<u32> {
+fn via(relation: &Relation<'_>, model: Consistency, from: u32, reader: u32) -> Vec<u32> {
     let facts = relation.facts;
     let until_reader = facts.of_client(facts.get(reader).client).start..reader + 1;
     let mut reads = until_reader.filter_map(|read| Some((read, relation.source(read)?)));

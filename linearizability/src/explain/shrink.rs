@@ -302,7 +302,7 @@ impl Cut<'_> {
             Shortcut::DoesNotApply => {
                 let task = object.task(self.history);
                 self.refutes(attempt(
-                    &self.history.model(),
+                    &AnyObject::of(self.history),
                     task,
                     steps(self.history, kept.len()),
                     self.effort.options,
@@ -331,7 +331,7 @@ impl Cut<'_> {
         if self.since == 0 {
             let steps = steps(self.history, self.kept.len());
             return stuck(attempt(
-                &self.history.model(),
+                &AnyObject::of(self.history),
                 object.task(self.history),
                 steps,
                 self.effort.options,

@@ -3,6 +3,7 @@ use super::{Shortcut, judge};
 use crate::{
     DataType, History, Op, Operation, Output,
     generate::{Random, Workload, unique_operations},
+    model::AnyObject,
     objects::{self, Object},
     search::{Outcome, Sequence, start::Problem, transitions::Transitions},
     verify::verify_as_timed,
@@ -13,7 +14,7 @@ const TYPES: [DataType; 5] =
 
 fn searched(history: &History, object: &Object) -> Outcome {
     let task = object.task(history);
-    Problem::new(&task.intervals, Transitions::new(&history.model(), task.classes))
+    Problem::new(&task.intervals, Transitions::new(&AnyObject::of(history), task.classes))
         .search(Sequence::EarliestReturn)
         .run(20_000)
 }

@@ -139,6 +139,20 @@ impl<'de> Visitor<'de> for WhoVisitor {
     }
 }
 
+/// What should be the objects of a text, each with its line: one a line, in an array, or written over several lines.
+pub(crate) fn records(text: &str) -> Box<dyn Iterator<Item = (usize, &str)> + '_> {
+    match objects(text) {
+        Some(objects) => Box::new(objects),
+        None => Box::new((1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty())),
+    }
+}
+
+/// What is wrong with a record. The parser counts lines within the record, so the place at the end of its message is left out.
+pub(crate) fn complaint(error: &serde_json::Error) -> String {
+    let message = error.to_string();
+    super::edn::shortened(message.split(" at line ").next().unwrap_or(&message))
+}
+
 /// The objects of a text one by one, each with its line, if they stand in an array or are written over several lines. Otherwise
 /// each line is one, and may be read as it is.
 pub(crate) fn objects(text: &str) -> Option<Objects<'_>> {

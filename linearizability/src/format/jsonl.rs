@@ -15,8 +15,8 @@ use std::{
 use serde::{Deserialize, Deserializer};
 
 use super::{
-    edn::{brief, shortened},
-    json::{Json, Natural, Who, objects},
+    edn::brief,
+    json::{Json, Natural, Who, complaint, records},
     recorder::Clients,
 };
 use crate::{
@@ -61,16 +61,15 @@ pub(super) fn read_text(builder: HistoryBuilder, text: &str) -> Result<History, 
     {
         return Err(HistoryError::no_json(line, first));
     }
-    let Some(objects) = objects(text) else { return read(builder, text.as_bytes()) };
     let mut lines = Lines::new(builder);
-    objects.into_iter().try_for_each(|(line, object)| lines.read(line, object.as_bytes()))?;
+    records(text).try_for_each(|(line, object)| lines.read(line, object.as_bytes()))?;
     lines.finish()
 }
 
 /// How many lines of a text are searched for the first object.
 const LINES: usize = 1_000;
 
-pub(super) fn read(builder: HistoryBuilder, mut source: impl BufRead) -> Result<History, HistoryError> {
+fn read(builder: HistoryBuilder, mut source: impl BufRead) -> Result<History, HistoryError> {
     let mut text = Vec::new();
     let mut lines = Lines::new(builder);
     for line in 1.. {
@@ -233,10 +232,8 @@ impl Fields<'_> {
     }
 }
 
-/// The parser counts lines within the one line that it was given, and says so at the end of its message.
 fn syntax(line: usize, text: &[u8], error: &serde_json::Error) -> HistoryError {
-    let message = error.to_string();
-    let mut reason = shortened(message.split(" at line ").next().unwrap_or(&message));
+    let mut reason = complaint(error);
     let is_object = text.trim_ascii_start().starts_with(b"{");
     if !is_object || error.is_data() && !text.windows(4).any(|word| word == b"\"op\"") {
         let pattern = if is_object { "\"op\"" } else { "^{" };

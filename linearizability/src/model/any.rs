@@ -3,7 +3,7 @@ use super::{
     Accounts, AppendLog, Bank, Counter, FencedLock, KeyValue, Lock, Object, PriorityQueue, Queue,
     ReentrantLock, Set, Stack, WholeSet,
 };
-use crate::{DataType, Op, Output, Value};
+use crate::{DataType, History, Op, Output, Value, history::Start};
 
 macro_rules! any_object {
     ($($name:ident)*) => {
@@ -93,6 +93,19 @@ any_object! {
 }
 
 impl AnyObject {
+    /// The model of the objects that a history is about.
+    pub(crate) fn of(history: &History) -> Self {
+        let accounts = history.accounts();
+        match (history.data_type(), history.start()) {
+            (DataType::Bank, Start::Open) => AnyObject::Accounts(Accounts { balances: None, accounts }),
+            (DataType::Bank, Start::Balances(balances)) => {
+                AnyObject::Accounts(Accounts { balances: Some(balances.to_vec()), accounts })
+            }
+            (DataType::Set, _) if history.is_read_whole() => AnyObject::WholeSet(WholeSet),
+            (data_type, _) => AnyObject::new(data_type, history.initial(), accounts),
+        }
+    }
+
     /// Makes an object of this type. `initial` replaces the usual initial value of the type. Only a bank has `accounts`.
     pub(crate) fn new(data_type: DataType, initial: Option<&Value>, accounts: usize) -> Self {
         match data_type {

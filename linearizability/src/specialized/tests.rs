@@ -134,7 +134,7 @@ fn count() -> u64 {
 #[test]
 fn specialists_agree_with_brute_force() {
     check(count(), 8, |history| {
-        let (model, operations) = (history.model(), history.operations().collect::<Vec<_>>());
+        let (model, operations) = (AnyObject::of(history), history.operations().collect::<Vec<_>>());
         brute_force(&model, &model.initial(), &operations.iter().collect::<Vec<_>>())
     });
 }
@@ -142,7 +142,7 @@ fn specialists_agree_with_brute_force() {
 #[test]
 fn specialists_agree_with_the_general_search() {
     check(count() / 5, 24, |history| {
-        let (model, task) = (history.model(), objects::split(history)[0].task(history));
+        let (model, task) = (AnyObject::of(history), objects::split(history)[0].task(history));
         task.problem(&model).search(Sequence::Exhaustive).run(u64::MAX) == Outcome::Found
     });
 }

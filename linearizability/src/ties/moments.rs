@@ -2,22 +2,8 @@
 use crate::{
     generate::Random,
     hash::{FastMap, FastSet},
+    history::{Clock, Span},
 };
-
-/// Who did something, and when; `u64::MAX` stands for an answer that never came.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Span {
-    pub(crate) client: u64,
-    pub(crate) call: u64,
-    pub(crate) returned: u64,
-}
-
-impl Span {
-    /// The sort key for the operations of a client. Those with the same times keep their order in the file.
-    pub(crate) fn turn(self, number: usize) -> (u64, u64, usize) {
-        (self.call, self.returned, number)
-    }
-}
 
 /// A client is answered and calls again, at one moment.
 #[derive(Clone, Copy, Debug)]
@@ -195,48 +181,4 @@ pub(super) fn places(order: &[usize], operations: usize) -> Vec<u64> {
     let mut places = vec![u64::MAX; operations];
     (0..).zip(order).for_each(|(place, &number)| places[number] = place);
     places
-}
-
-/// Stretched time, and how to get back to the time of the history.
-#[derive(Clone, Debug)]
-pub(crate) struct Clock {
-    least: u64,
-    /// A moment of the history, where it begins in stretched time, and how long it is there.
-    moments: Vec<(u64, u64, u64)>,
-}
-
-impl Clock {
-    fn new(spans: &[Span], lengths: &[(u64, u64)]) -> Option<Clock> {
-        let least = spans.iter().map(|span| span.call).min().unwrap_or(0);
-        let returns = spans.iter().map(|span| span.returned).filter(|&at| at < u64::MAX);
-        let greatest = returns.chain(spans.iter().map(|span| span.call)).max().unwrap_or(least);
-        let longer = lengths.iter().map(|(_, length)| length).sum::<u64>();
-        (greatest - least).checked_add(longer).filter(|&end| end < u64::MAX)?;
-        let mut before = 0;
-        let moment = |&(at, length): &(u64, u64)| {
-            let start = at - least + before;
-            before += length;
-            (at, start, length)
-        };
-        Some(Clock { least, moments: lengths.iter().map(moment).collect() })
-    }
-
-    /// A place within a moment, or its end if it is not that long.
-    fn stretched(&self, at: u64, place: u64) -> u64 {
-        let later = self.moments.partition_point(|&(moment, ..)| moment <= at);
-        match later.checked_sub(1).map(|last| self.moments[last]) {
-            None => at - self.least,
-            Some((moment, start, length)) if moment == at => start + place.min(length),
-            Some((moment, start, length)) => start + length + (at - moment),
-        }
-    }
-
-    /// The time of the history.
-    pub(crate) fn original(&self, stretched: u64) -> u64 {
-        let later = self.moments.partition_point(|&(_, start, _)| start <= stretched);
-        match later.checked_sub(1).map(|last| self.moments[last]) {
-            None => self.least + stretched,
-            Some((at, start, length)) => at + (stretched - start).saturating_sub(length),
-        }
-    }
 }

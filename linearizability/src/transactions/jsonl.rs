@@ -25,8 +25,8 @@ use super::{
 use crate::{
     Output, Value,
     format::{
-        edn::{brief, shortened},
-        json::{Json, Natural, Who, first_object, objects},
+        edn::brief,
+        json::{Json, Natural, Who, complaint, first_object, records},
         recorder::Clients,
     },
 };
@@ -57,16 +57,8 @@ pub(super) fn is_recognised(text: &str) -> bool {
 pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {
     let (mut clients, mut stores) = (Clients::default(), Stores::default());
     let mut transactions = Vec::new();
-    let mut read = |line, text| {
-        transactions.push((parse(line, text, &mut clients, &mut stores)?, line));
-        Ok::<_, TransactionError>(())
-    };
-    match objects(text) {
-        Some(mut objects) => objects.try_for_each(|(line, object)| read(line, object))?,
-        None => {
-            let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
-            lines.try_for_each(|(line, text)| read(line, text))?;
-        }
+    for (line, record) in records(text) {
+        transactions.push((parse(line, record, &mut clients, &mut stores)?, line));
     }
     for (transaction, _) in &mut transactions {
         transaction.client = clients.number(transaction.client);
@@ -80,11 +72,10 @@ fn parse(
     clients: &mut Clients,
     stores: &mut Stores,
 ) -> Result<Transaction, TransactionError> {
-    let parsed: Line<'_> = serde_json::from_str(text).map_err(|error| {
-        // The parser counts lines within the one that it was given, and says so at the end of its message.
-        let message = error.to_string();
-        let reason = shortened(message.split(" at line ").next().unwrap_or(&message));
-        TransactionError::Syntax { line, column: error.column(), reason }
+    let parsed: Line<'_> = serde_json::from_str(text).map_err(|error| TransactionError::Syntax {
+        line,
+        column: error.column(),
+        reason: complaint(&error),
     })?;
     let Line { client, call, returned, txn, ok } = parsed;
     let status = match ok {

@@ -87,7 +87,7 @@ const MOST_BALANCE: u64 = 1 << 60;
 impl Ledger {
     /// `None`: an operation is not understood, or a number is too large.
     pub(super) fn of(operations: Operations<'_>) -> Option<Self> {
-        let model = operations.history.model();
+        let model = AnyObject::of(operations.history);
         let (start, accounts) = match (&model, operations.history.initial()) {
             (AnyObject::Bank(bank), _) => (Some(vec![bank.initial; bank.accounts]), bank.accounts),
             (AnyObject::Accounts(bank), _) => (bank.balances.clone(), bank.accounts),

@@ -9,12 +9,11 @@ use super::{
     bounds::Bounds,
     facts::Facts,
     relation::{Link, Relation, Rule, Step},
-    visible,
 };
 use crate::{History, explain::found::mistake};
 
 /// Why there is no order.
-pub(super) struct Proof {
+pub(crate) struct Proof {
     /// The events that the proof needs.
     events: BTreeSet<u32>,
     reason: Reason,
@@ -39,36 +38,44 @@ struct Demand {
     via: Vec<u32>,
 }
 
+/// Given a write and a reader, the events that make the write visible to the reader.
+type Via<'a> = &'a dyn Fn(u32, u32) -> Vec<u32>;
+
 impl Proof {
-    pub(super) fn unwritten(relation: &Relation<'_>, read: u32) -> Self {
+    pub(crate) fn unwritten(relation: &Relation<'_>, read: u32) -> Self {
         let events = with_what_they_need(relation, BTreeSet::from([read]));
         Proof { events, reason: Reason::Unwritten(read) }
     }
 
-    pub(super) fn of(relation: &Relation<'_>, cycle: &[Step]) -> Self {
+    pub(crate) fn of(relation: &Relation<'_>, cycle: &[Step]) -> Self {
+        Proof::with_visible(relation, cycle, &|_, _| Vec::new())
+    }
+
+    /// The proof of a cycle in a relation that has pairs of [`Rule::Visible`].
+    pub(crate) fn with_visible(relation: &Relation<'_>, cycle: &[Step], via: Via<'_>) -> Self {
         let pairs = cycle.iter().map(|step| Pair {
             step: *step,
             demand: match step.link {
-                Link::Derived(number) => Some(demand(relation, number)),
+                Link::Derived(number) => Some(demand(relation, number, via)),
                 _ => None,
             },
         });
         let reason = Reason::Cycle(pairs.collect());
-        Proof { events: events_behind(relation, cycle), reason }
+        Proof { events: events_behind(relation, cycle, via), reason }
     }
 }
 
-fn demand(relation: &Relation<'_>, number: u32) -> Demand {
+fn demand(relation: &Relation<'_>, number: u32, via: Via<'_>) -> Demand {
     let pair = relation.derived[number as usize];
     let via = match pair.rule {
-        Rule::Visible(model) => visible::via(relation, model, pair.from, pair.reader),
+        Rule::Visible => via(pair.from, pair.reader),
         Rule::Missed { .. } | Rule::Overwritten { .. } => Vec::new(),
     };
     Demand { reader: pair.reader, rule: pair.rule, via }
 }
 
 /// All events that these steps rest on.
-fn events_behind(relation: &Relation<'_>, steps: &[Step]) -> BTreeSet<u32> {
+fn events_behind(relation: &Relation<'_>, steps: &[Step], via: Via<'_>) -> BTreeSet<u32> {
     let mut events = BTreeSet::new();
     let mut seen = BTreeSet::new();
     let mut left = steps.to_vec();
@@ -83,8 +90,8 @@ fn events_behind(relation: &Relation<'_>, steps: &[Step]) -> BTreeSet<u32> {
         let source = relation.source(pair.reader).expect("a reader read something");
         events.extend([pair.reader, source]);
         let behind = match pair.rule {
-            Rule::Visible(model) => {
-                events.extend(visible::via(relation, model, pair.from, pair.reader));
+            Rule::Visible => {
+                events.extend(via(pair.from, pair.reader));
                 None
             }
             Rule::Missed { known } => relation.path(pair.from, pair.reader, known),
@@ -112,7 +119,7 @@ fn with_what_they_need(relation: &Relation<'_>, mut events: BTreeSet<u32>) -> BT
 
 /// Turns a proof into a judgement about as few events as possible; `refute` finds a proof for fewer events, if there is
 /// one. The judgement is `Unknown` if a bound is met before that is done.
-pub(super) fn contradiction(
+pub(crate) fn contradiction(
     history: &History,
     facts: &Facts,
     proof: Proof,
@@ -157,7 +164,7 @@ pub(super) fn contradiction(
 }
 
 /// The judgement of a history without a violation, but with an operation that is not understood.
-pub(super) fn not_clear(history: &History, facts: &Facts) -> Judgement {
+pub(crate) fn not_clear(history: &History, facts: &Facts) -> Judgement {
     let Some((number, why)) = facts.unclear else { unreachable!("the caller saw one") };
     let number = number as usize;
     Judgement::NotApplicable(format!(
@@ -243,7 +250,7 @@ impl Speaker<'_> {
     fn reason(&self, step: Step, demand: &Demand) -> String {
         let (from, reader) = (self.name(step.from), self.name(demand.reader));
         match demand.rule {
-            Rule::Visible(_) if demand.via.is_empty() => {
+            Rule::Visible if demand.via.is_empty() => {
                 let facts = self.facts;
                 if facts.get(step.from).client == facts.get(demand.reader).client {
                     format!("its client had called {from} before")
@@ -251,7 +258,7 @@ impl Speaker<'_> {
                     format!("{from} leads to {reader}")
                 }
             }
-            Rule::Visible(_) => {
+            Rule::Visible => {
                 let via = demand.via.iter().map(|&event| self.name(event)).collect::<Vec<_>>().join(", ");
                 format!("{from} leads to {reader} by way of {via}")
             }

@@ -10,39 +10,39 @@ use crate::{
 
 /// The operations that took place and are understood, client by client, each client's in its order.
 #[derive(Clone, Debug)]
-pub(super) struct Facts {
-    pub(super) events: Vec<Event>,
+pub(crate) struct Facts {
+    pub(crate) events: Vec<Event>,
     /// Where each client's events begin; one more than there are clients.
     starts: Vec<u32>,
     /// For each key the events that write it, client by client.
-    pub(super) writers: Vec<Vec<Writer>>,
+    pub(crate) writers: Vec<Vec<Writer>>,
     /// An operation that is not understood, and why.
-    pub(super) unclear: Option<(u32, Unclear)>,
-    pub(super) time: Time,
+    pub(crate) unclear: Option<(u32, Unclear)>,
+    pub(crate) time: Time,
 }
 
 /// An operation that took place.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Event {
+pub(crate) struct Event {
     /// Its number in the history.
-    pub(super) number: u32,
-    pub(super) client: u32,
+    pub(crate) number: u32,
+    pub(crate) client: u32,
     /// Its place among the events of its client.
-    pub(super) place: u32,
-    pub(super) key: u32,
+    pub(crate) place: u32,
+    pub(crate) key: u32,
     /// What it read, if it reads.
-    pub(super) source: Option<Source>,
-    pub(super) writes: bool,
+    pub(crate) source: Option<Source>,
+    pub(crate) writes: bool,
     /// It has no answer, but took place, since another operation read its value.
-    pub(super) is_open: bool,
-    pub(super) call: u64,
+    pub(crate) is_open: bool,
+    pub(crate) call: u64,
     /// `u64::MAX` if it has no answer.
-    pub(super) returned: u64,
+    pub(crate) returned: u64,
 }
 
 /// Where a value came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Source {
+pub(crate) enum Source {
     /// It was there at first.
     Initial,
     Event(u32),
@@ -52,15 +52,15 @@ pub(super) enum Source {
 
 /// What one client wrote to one key.
 #[derive(Clone, Debug)]
-pub(super) struct Writer {
-    pub(super) client: u32,
+pub(crate) struct Writer {
+    pub(crate) client: u32,
     /// The places of these writes among the events of the client, ascending.
-    pub(super) places: Vec<u32>,
+    pub(crate) places: Vec<u32>,
 }
 
 /// Why an operation is left out.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Unclear {
+pub(crate) enum Unclear {
     FailedCas,
     Appended,
     Counted,
@@ -69,7 +69,7 @@ pub(super) enum Unclear {
 
 impl Unclear {
     /// The end of a sentence that begins with the operation.
-    pub(super) fn reason(self) -> &'static str {
+    pub(crate) fn reason(self) -> &'static str {
         match self {
             Unclear::FailedCas => "saw a value that it does not name",
             Unclear::Appended => "is about a text that several operations wrote",
@@ -82,34 +82,34 @@ impl Unclear {
 }
 
 impl Facts {
-    pub(super) fn len(&self) -> u32 {
+    pub(crate) fn len(&self) -> u32 {
         self.events.len() as u32
     }
 
-    pub(super) fn get(&self, event: u32) -> &Event {
+    pub(crate) fn get(&self, event: u32) -> &Event {
         &self.events[event as usize]
     }
 
-    pub(super) fn clients(&self) -> usize {
+    pub(crate) fn clients(&self) -> usize {
         self.starts.len() - 1
     }
 
     /// The events of a client.
-    pub(super) fn of_client(&self, client: u32) -> std::ops::Range<u32> {
+    pub(crate) fn of_client(&self, client: u32) -> std::ops::Range<u32> {
         self.starts[client as usize]..self.starts[client as usize + 1]
     }
 
-    pub(super) fn at(&self, client: u32, place: u32) -> u32 {
+    pub(crate) fn at(&self, client: u32, place: u32) -> u32 {
         self.starts[client as usize] + place
     }
 
     /// The next event of the same client.
-    pub(super) fn next(&self, event: u32) -> Option<u32> {
+    pub(crate) fn next(&self, event: u32) -> Option<u32> {
         (event + 1 < self.of_client(self.get(event).client).end).then_some(event + 1)
     }
 
     /// For each event those that read what it wrote.
-    pub(super) fn readers(&self) -> Vec<Vec<u32>> {
+    pub(crate) fn readers(&self) -> Vec<Vec<u32>> {
         let mut readers = vec![Vec::new(); self.events.len()];
         for (event, read) in (0..).zip(&self.events) {
             if let Some(Source::Event(write)) = read.source {
@@ -121,7 +121,7 @@ impl Facts {
 
     /// The facts about these events alone, given in ascending order. Reads whose write is missing are left out, and so are
     /// events without an answer that no other event shows to have taken place.
-    pub(super) fn only(&self, kept: &[u32]) -> Facts {
+    pub(crate) fn only(&self, kept: &[u32]) -> Facts {
         let mut is_kept = vec![false; self.events.len()];
         kept.iter().for_each(|&event| is_kept[event as usize] = true);
         let readers = self.readers();
@@ -160,7 +160,7 @@ impl Facts {
 
     /// For each event, the first event of each other client that was called after it returned, unless that follows from the
     /// next event of its own client. Empty if real time does not count.
-    pub(super) fn later_in_time(&self) -> Vec<Vec<u32>> {
+    pub(crate) fn later_in_time(&self) -> Vec<Vec<u32>> {
         if self.time == Time::Ignored {
             return Vec::new();
         }
@@ -217,19 +217,19 @@ impl Facts {
 
 impl Writer {
     /// The latest write before this place.
-    pub(super) fn before(&self, place: u32) -> Option<u32> {
+    pub(crate) fn before(&self, place: u32) -> Option<u32> {
         let later = self.places.partition_point(|&write| write < place);
         later.checked_sub(1).map(|latest| self.places[latest])
     }
 
     /// The first write at this place or later.
-    pub(super) fn from(&self, place: u32) -> Option<u32> {
+    pub(crate) fn from(&self, place: u32) -> Option<u32> {
         self.places.get(self.places.partition_point(|&write| write < place)).copied()
     }
 }
 
 /// The facts of a history of registers or keys; `None` for other data types.
-pub(super) fn of(history: &History, time: Time) -> Option<Facts> {
+pub(crate) fn of(history: &History, time: Time) -> Option<Facts> {
     let is_register =
         matches!(history.data_type(), DataType::Register | DataType::CasRegister | DataType::KeyValue);
     is_register.then(|| Gathering::new(history).facts(time))

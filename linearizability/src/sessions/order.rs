@@ -28,13 +28,13 @@ pub(crate) fn keeps_sessions(history: &History, order: &[usize]) -> Result<(), O
 
 /// Whether an order has to keep real time, besides the order of each client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Time {
+pub(crate) enum Time {
     Ignored,
     Kept,
 }
 
 /// The history's operations, client by client, each client's in its order.
-pub(super) fn in_session_order(history: &History) -> Vec<u32> {
+pub(crate) fn in_session_order(history: &History) -> Vec<u32> {
     let mut order = (0..history.len() as u32).collect::<Vec<_>>();
     let client = |number: u32| history.packed()[number as usize].client;
     order.sort_by_key(|&number| (client(number), turn(history, number)));

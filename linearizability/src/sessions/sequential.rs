@@ -3,10 +3,9 @@
 //! It is not local: two objects may each have an order, and together none (the store buffer of every textbook). So
 //! all objects that share clients are searched together. In order of cost:
 //!
-//! 1. a linearization is such an order;
-//! 2. where each read's write is known, [`saturate`] refutes most of what can be refuted;
-//! 3. there, an [`Ordering`] of the writes decides the rest;
-//! 4. elsewhere a [`Search`] over how far each client has come does. Both keep to the bounds.
+//! 1. where each read's write is known, [`saturate`] refutes most of what can be refuted;
+//! 2. there, an [`Ordering`] of the writes decides the rest;
+//! 3. elsewhere a [`Search`] over how far each client has come does. Both keep to the bounds.
 use super::{
     Judgement,
     bounds::Bounds,
@@ -16,11 +15,12 @@ use super::{
     saturate::{Known, saturate},
 };
 use crate::{
-    History, Options, Why, check,
+    History, Options, Why,
     hash::FastMap,
+    history::Span,
+    model::AnyObject,
     objects,
     search::{pace::Pace, transitions::Transitions},
-    ties::Span,
 };
 
 mod cut;
@@ -34,20 +34,8 @@ use layout::Layout;
 use ordering::Ordering;
 use search::{Outcome, Search};
 
-/// Steps that the attempt to find a linearization may take.
-const LINEARIZATION: u64 = 100_000;
-
-pub(super) fn judge(history: &History, options: &Options) -> Judgement {
-    let bounds = Bounds::new(options);
-    let quick = bounds.options.clone().steps(options.steps.unwrap_or(u64::MAX).min(LINEARIZATION));
-    match check::linearization(history, &quick) {
-        Some(order) => Judgement::Holds { order },
-        None => judge_not_linearizable(history, facts::of(history, Time::Ignored).as_ref(), &bounds),
-    }
-}
-
 /// The judgement of a history of which no linearization is known.
-pub(super) fn judge_not_linearizable(history: &History, facts: Option<&Facts>, bounds: &Bounds) -> Judgement {
+pub(crate) fn judge_not_linearizable(history: &History, facts: Option<&Facts>, bounds: &Bounds) -> Judgement {
     judge_with(history, facts, Time::Ignored, &[], bounds)
 }
 
@@ -121,7 +109,7 @@ fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], 
 
 /// Searches without knowing which write each read saw.
 fn search_positions(history: &History, layout: &Layout<'_>, bounds: &Bounds) -> Decision {
-    let model = history.model();
+    let model = AnyObject::of(history);
     let transitions =
         |object_number: u32| Transitions::new(&model, layout.objects[object_number as usize].clone());
     let call = |number: u32| history.packed()[number as usize].call;

@@ -9,7 +9,7 @@
 //! each client that comes after it. A new pair changes a prefix or a suffix of each client's events, which ends at
 //! the first one that knew already.
 use super::{super::saturate::Known, Bounds, Outcome};
-use crate::consistency::facts::{Facts, Source};
+use crate::sessions::facts::{Facts, Source};
 
 pub(super) struct Ordering<'a> {
     facts: &'a Facts,

@@ -6,10 +6,10 @@
 //! NP-complete, but the relation leaves a search little to choose.
 use super::{
     bounds::Bounds,
+    clocks::{Clocks, causal_order},
     contradiction::Proof,
     facts::Facts,
     relation::{Derived, Relation, Rule},
-    visible::{Clocks, causal_order},
 };
 
 /// How many rounds at most: what follows later than this is left to the search.

@@ -5,37 +5,36 @@
 use std::collections::VecDeque;
 
 use super::{
-    Consistency,
     bounds::Bounds,
     facts::{Facts, Source},
 };
 
-pub(super) struct Relation<'f> {
-    pub(super) facts: &'f Facts,
-    pub(super) bounds: &'f Bounds,
+pub(crate) struct Relation<'f> {
+    pub(crate) facts: &'f Facts,
+    pub(crate) bounds: &'f Bounds,
     readers: Vec<Vec<u32>>,
     /// For each event, the first events of other clients that were called after it returned; empty if real time does not count.
     later: Vec<Vec<u32>>,
-    pub(super) derived: Vec<Derived>,
+    pub(crate) derived: Vec<Derived>,
     /// For each node the numbers of the derived pairs that begin there.
     outgoing: Vec<Vec<u32>>,
 }
 
 /// Two nodes that must come in this order because of what `reader` read.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Derived {
-    pub(super) from: u32,
-    pub(super) to: u32,
+pub(crate) struct Derived {
+    pub(crate) from: u32,
+    pub(crate) to: u32,
     /// The event whose answer demands this order.
-    pub(super) reader: u32,
-    pub(super) rule: Rule,
+    pub(crate) reader: u32,
+    pub(crate) rule: Rule,
 }
 
 /// The rule by which a pair follows from an answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Rule {
-    /// The reader reads `to`, and `from` must be visible to it in this model.
-    Visible(Consistency),
+pub(crate) enum Rule {
+    /// The reader reads `to`, and `from` must be visible to it.
+    Visible,
     /// The reader reads `to`, and the first `known` derived pairs, with the given relation, put `from` before the reader.
     Missed { known: u32 },
     /// `from` is the reader, and `to` writes the same key. The first `known` derived pairs, with the given relation, put `to`
@@ -45,7 +44,7 @@ pub(super) enum Rule {
 
 /// How one node leads to the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Link {
+pub(crate) enum Link {
     /// The first node is the beginning, which comes before all events.
     Beginning,
     /// The same client called them in this order.
@@ -59,30 +58,30 @@ pub(super) enum Link {
 
 /// One step of a path, to this node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Step {
-    pub(super) from: u32,
-    pub(super) to: u32,
-    pub(super) link: Link,
+pub(crate) struct Step {
+    pub(crate) from: u32,
+    pub(crate) to: u32,
+    pub(crate) link: Link,
 }
 
 impl<'f> Relation<'f> {
-    pub(super) fn new(facts: &'f Facts, bounds: &'f Bounds) -> Self {
+    pub(crate) fn new(facts: &'f Facts, bounds: &'f Bounds) -> Self {
         let outgoing = vec![Vec::new(); facts.events.len() + 1];
         let (readers, later) = (facts.readers(), facts.later_in_time());
         Relation { facts, bounds, readers, later, derived: Vec::new(), outgoing }
     }
 
-    pub(super) fn beginning(&self) -> u32 {
+    pub(crate) fn beginning(&self) -> u32 {
         self.facts.len()
     }
 
     /// Who read what this event wrote.
-    pub(super) fn readers(&self, event: u32) -> &[u32] {
+    pub(crate) fn readers(&self, event: u32) -> &[u32] {
         &self.readers[event as usize]
     }
 
     /// The node whose value `reader` read: a write, or the beginning.
-    pub(super) fn source(&self, reader: u32) -> Option<u32> {
+    pub(crate) fn source(&self, reader: u32) -> Option<u32> {
         match self.facts.get(reader).source? {
             Source::Initial => Some(self.beginning()),
             Source::Event(write) => Some(write),
@@ -90,7 +89,7 @@ impl<'f> Relation<'f> {
         }
     }
 
-    pub(super) fn derive(&mut self, pair: Derived) {
+    pub(crate) fn derive(&mut self, pair: Derived) {
         self.outgoing[pair.from as usize].push(self.derived.len() as u32);
         self.derived.push(pair);
     }
@@ -111,16 +110,16 @@ impl<'f> Relation<'f> {
     }
 
     /// Calls `visit` for each node that directly follows.
-    pub(super) fn for_each_successor(&self, from: u32, mut visit: impl FnMut(u32)) {
+    pub(crate) fn for_each_successor(&self, from: u32, mut visit: impl FnMut(u32)) {
         self.for_each_step(from, self.known(), |_, to| visit(to));
     }
 
-    pub(super) fn known(&self) -> u32 {
+    pub(crate) fn known(&self) -> u32 {
         self.derived.len() as u32
     }
 
     /// All events in an order that keeps the relation, or the nodes that are on a cycle or behind one.
-    pub(super) fn order(&self) -> Result<Vec<u32>, Vec<u32>> {
+    pub(crate) fn order(&self) -> Result<Vec<u32>, Vec<u32>> {
         let nodes = self.facts.events.len() + 1;
         let mut waits_for = vec![0_u32; nodes];
         for node in 0..nodes as u32 {
@@ -145,7 +144,7 @@ impl<'f> Relation<'f> {
     }
 
     /// All events in an order that keeps the relation, or else a short cycle.
-    pub(super) fn cycle_or_order(&self) -> Result<Vec<u32>, Vec<Step>> {
+    pub(crate) fn cycle_or_order(&self) -> Result<Vec<u32>, Vec<Step>> {
         let left = match self.order() {
             Ok(order) => return Ok(order),
             Err(left) => left,
@@ -197,7 +196,7 @@ impl<'f> Relation<'f> {
     }
 
     /// A shortest path, of at least one step. Consecutive steps in session order count as one.
-    pub(super) fn path(&self, from: u32, to: u32, known: u32) -> Option<Vec<Step>> {
+    pub(crate) fn path(&self, from: u32, to: u32, known: u32) -> Option<Vec<Step>> {
         self.bounds.spend(NODE * self.outgoing.len());
         // Each node has two places: reached in session order, and reached otherwise.
         let place = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);

@@ -45,7 +45,7 @@ fn by_ordering(history: &History, bounds: &Bounds, led_astray: bool) -> bool {
     let mut ordering = Ordering::new(Known { facts: &facts, saturated: &saturated });
     let found = matches!(ordering.search(bounds), Ok(Outcome::Found));
     if found {
-        assert_eq!(crate::consistency::verify_sequential(history, &ordering.order()), Ok(()));
+        assert_eq!(crate::sessions::order::verify_sequential(history, &ordering.order()), Ok(()));
     }
     found
 }
