@@ -41,51 +41,15 @@
 //! ```
 //!
 //! Of transactions on several objects [`transactions`] says which isolation level they have.
-mod blocks;
-mod check;
-mod constant;
-mod custom;
-pub mod consistency;
-mod data_type;
-mod error;
-mod explain;
-mod fast;
-mod format;
-mod function;
-pub mod generate;
-mod hash;
-mod history;
-pub mod html;
-pub mod model;
-mod monitor;
-mod objects;
-mod operation;
-mod options;
-mod refutation;
-mod search;
-mod sessions;
-mod specialized;
-mod symbol;
-mod ties;
-pub mod transactions;
-mod value;
-mod verdict;
-mod verify;
-
-pub use check::check;
-pub use consistency::{Consistency, check_consistency};
-pub use custom::{Call, check_model, verify_model};
-pub use data_type::{DataType, UnknownDataType};
-pub use error::HistoryError;
-pub use format::{Format, ReadOptions, UnknownFormat};
-pub use history::{History, HistoryBuilder};
-pub use model::Model;
-pub use monitor::{Alarm, Monitor};
-pub use operation::{Op, Operation, Output, Return};
-pub use options::Options;
-pub use value::Value;
-pub use verdict::{Verdict, Violation, Why};
-pub use verify::{OrderError, verify};
+pub use synod_linearizability_core::{
+    Alarm, Call, Model, Monitor, Options, OrderError, check, check_model, generate, html, model, verify,
+    verify_model,
+};
+pub use synod_linearizability_histories::{
+    DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Return,
+    UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
+};
+pub use synod_linearizability_isolation::{Consistency, check_consistency, consistency, transactions};
 
 /// The README's example compiles and holds.
 #[cfg(doctest)]

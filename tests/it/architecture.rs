@@ -5,7 +5,8 @@
 //! checker, a simulator and a real runtime.
 use cargo_metadata::{DependencyKind, MetadataCommand};
 
-/// A crate of this repository, by its folder; its package is `synod-<folder>`, or `synod` in the folder of that name.
+/// A crate of this repository, by its folder; its package is `synod-<folder>`, or `synod` in the folder of that name. A folder within
+/// another is written with a hyphen.
 struct Room {
     folder: &'static str,
     /// Crates of this repository that it may depend on.
@@ -29,9 +30,27 @@ const HOUSE: &[Room] = &[
     // floor 0
     room("protocol", Only(&[]), &["serde"], "depends on no other crate, so that all may depend on it"),
     room(
-        "linearizability",
+        "linearizability-histories",
         Only(&[]),
         &["serde", "serde_json", "thiserror"],
+        "reads histories, and judges none",
+    ),
+    room(
+        "linearizability-core",
+        Only(&["linearizability-histories"]),
+        &["serde", "serde_json", "thiserror"],
+        "the search knows no weaker model and no transaction",
+    ),
+    room(
+        "linearizability-isolation",
+        Only(&["linearizability-histories", "linearizability-core"]),
+        &["thiserror"],
+        "weaker models and transactions build on the search",
+    ),
+    room(
+        "linearizability",
+        Only(&["linearizability-histories", "linearizability-core", "linearizability-isolation"]),
+        &[],
         "judges histories of any store, also of those that were not made here",
     ),
     room("vector-clock", Only(&[]), &["serde"], "plain values"),

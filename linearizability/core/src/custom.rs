@@ -1,0 +1,417 @@
+//! The check for user-defined models.
+//!
+//! It uses the same search with the same bounds as for built-in types, but not their polynomial paths. A model says by
+//! [`Model::object`] which object an operation is on, and by [`Model::is_read_only`] what can be taken at once.
+use std::{borrow::Cow, collections::BTreeMap};
+
+use crate::{
+    HistoryError, Model, Options, OrderError, Verdict, Violation, Why,
+    hash::FastMap,
+    history::{Clock, Span},
+    objects::merged,
+    refutation::Refutation,
+    search::{
+        Outcome, Sequence,
+        pace::run_within,
+        start::{Problem, searches},
+        transitions::Transitions,
+        turns::{self, AnySearch, Cases, Decision, Progress},
+        window::Interval,
+    },
+    sessions::{CustomOp, search_in_time},
+    ties::{self, Tied},
+};
+
+/// One operation of one client on an object that a [`Model`] describes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Call<Op, Output> {
+    /// The client that called. It has one operation at a time.
+    pub client: u64,
+    /// When it was called, in any unit.
+    pub call: u64,
+    /// What was asked.
+    pub op: Op,
+    /// The time of the answer, on the same clock, and the answer itself; `None` if there never was one.
+    pub returned: Option<(u64, Output)>,
+}
+
+/// Is this history of a model's operations linearizable? Operations are named by their places in `calls`.
+///
+/// ```
+/// use synod_linearizability_core::{Call, Model, Options, Verdict, check_model, verify_model};
+///
+/// /// Hands out numbers below 3; which one is its own affair.
+/// struct Pool;
+/// impl Model for Pool {
+///     type Op = ();
+///     type Output = u8;
+///     type State = Vec<u8>;
+///     fn initial(&self) -> Vec<u8> {
+///         vec![0, 1, 2]
+///     }
+///     fn step(&self, free: &Vec<u8>, _: &(), output: Option<&u8>, next: &mut Vec<Vec<u8>>) {
+///         for taken in free.iter().filter(|number| output.is_none_or(|output| output == *number)) {
+///             next.push(free.iter().copied().filter(|number| number != taken).collect());
+///         }
+///     }
+/// }
+///
+/// let take = |client, call, number| Call { client, call, op: (), returned: Some((call + 1, number)) };
+/// let calls = [take(1, 0, 2), take(2, 0, 0)];
+/// let Verdict::Linearizable { order } = check_model(&Pool, &calls, &Options::default())? else { panic!() };
+/// verify_model(&Pool, &calls, &order).expect("an independent check");
+///
+/// let twice = [take(1, 0, 2), take(2, 5, 2)];
+/// let verdict = check_model(&Pool, &twice, &Options::default())?;
+/// assert!(matches!(verdict, Verdict::NotLinearizable(violation) if violation.stuck == 1));
+/// # Ok::<(), synod_linearizability_core::HistoryError>(())
+/// ```
+///
+/// # Errors
+/// A return before its call, or a client with two operations at once. Operation `i` stands for line `i + 1`.
+pub fn check_model<M>(
+    model: &M,
+    calls: &[Call<M::Op, M::Output>],
+    options: &Options,
+) -> Result<Verdict, HistoryError>
+where
+    M: Model + Sync,
+    M::Op: Send + Sync,
+    M::Output: Send + Sync,
+    M::State: Send,
+{
+    let options = &options.started();
+    let has_ties = well_formed(calls)?;
+    let history = Calls { model, calls: calls.into() };
+    Ok(if has_ties { ties::check(&history, options) } else { history.check_as_timed(options) })
+}
+
+/// Calls, perhaps with other times than those that were given.
+struct Calls<'a, M: Model> {
+    model: &'a M,
+    calls: Cow<'a, [Call<M::Op, M::Output>]>,
+}
+
+impl<M> Tied for Calls<'_, M>
+where
+    M: Model + Sync,
+    M::Op: Send + Sync,
+    M::Output: Send + Sync,
+    M::State: Send,
+{
+    fn spans(&self) -> Vec<Span> {
+        self.calls.iter().map(Call::span).collect()
+    }
+
+    fn retimed(&self, times: &[(u64, u64)], _: Clock) -> Self {
+        let retimed = self.calls.iter().zip(times).map(|(call, &(called, returned))| Call {
+            call: called,
+            returned: call.returned.as_ref().map(|(_, output)| (returned, output.clone())),
+            ..call.clone()
+        });
+        Calls { model: self.model, calls: retimed.collect() }
+    }
+
+    fn check_as_timed(&self, options: &Options) -> Verdict {
+        let (model, calls) = (self.model, &*self.calls);
+        let custom = Custom { model, calls, objects: split(model, calls) };
+        match turns::decide(&custom, options).0 {
+            Decision::Found(orders) => {
+                let call = |number: u32| calls[number as usize].call;
+                Verdict::Linearizable { order: merged(&custom.objects, &orders, call) }
+            }
+            Decision::Refuted { object, refutation } => {
+                Verdict::NotLinearizable(Box::new(custom.violation(object, refutation, options)))
+            }
+            Decision::Unknown { why, .. } => Verdict::Unknown { why, prefix: Vec::new() },
+        }
+    }
+
+    fn check_in_turn(&self, near: &[usize], options: &Options) -> Verdict {
+        let (model, calls) = (self.model, &*self.calls);
+        let custom = Custom { model, calls, objects: split(model, calls) };
+        match custom.order_in_turn(near, options) {
+            Ok(Some(order)) => Verdict::Linearizable { order },
+            Ok(None) => Verdict::NotLinearizable(Box::new(custom.violation_in_turn(options))),
+            Err(why) => Verdict::Unknown { why, prefix: Vec::new() },
+        }
+    }
+}
+
+impl<Op, Output> Call<Op, Output> {
+    fn span(&self) -> Span {
+        let returned = self.returned.as_ref().map_or(u64::MAX, |(at, _)| *at);
+        Span { client: self.client, call: self.call, returned }
+    }
+}
+
+/// Two operations of a client of which the first in the order was called later.
+fn out_of_turn<Op, Output>(calls: &[Call<Op, Output>], order: &[usize]) -> Option<(usize, usize)> {
+    let mut latest = FastMap::<u64, usize>::default();
+    order.iter().find_map(|&number| {
+        let later = latest.insert(calls[number].client, number)?;
+        let turn = |number: usize| calls[number].span().turn(number);
+        (turn(number) < turn(later)).then_some((later, number))
+    })
+}
+
+/// Is `order` a linearization of these calls? In linear time, but for a nondeterministic model's branches, and with
+/// no code in common with the search.
+///
+/// # Errors
+/// The first thing that is wrong with it.
+pub fn verify_model<M: Model>(
+    model: &M,
+    calls: &[Call<M::Op, M::Output>],
+    order: &[usize],
+) -> Result<(), OrderError> {
+    let mut is_there = vec![false; calls.len()];
+    let mut latest: Option<usize> = None;
+    let mut states = BTreeMap::<u64, Vec<M::State>>::new();
+    for &number in order {
+        let call = calls.get(number).ok_or(OrderError::NoSuchOperation(number))?;
+        if std::mem::replace(&mut is_there[number], true) {
+            return Err(OrderError::Twice(number));
+        }
+        match (latest, &call.returned) {
+            (Some(later), Some((at, _))) if *at < calls[later].call => {
+                return Err(OrderError::TooEarly { later, earlier: number });
+            }
+            _ => {}
+        }
+        if latest.is_none_or(|latest| calls[latest].call < call.call) {
+            latest = Some(number);
+        }
+        let before = states.entry(model.object(&call.op)).or_insert_with(|| vec![model.initial()]);
+        let output = call.returned.as_ref().map(|(_, output)| output);
+        let mut after = Vec::new();
+        before.iter().for_each(|state| model.step(state, &call.op, output, &mut after));
+        if after.is_empty() {
+            return Err(OrderError::WrongAnswer(number));
+        }
+        *before = after;
+    }
+    let missing = (0..calls.len()).find(|&number| !is_there[number] && calls[number].returned.is_some());
+    match (missing, out_of_turn(calls, order)) {
+        (Some(number), _) => Err(OrderError::Missing(number)),
+        (None, Some((later, earlier))) => Err(OrderError::OutOfTurn { later, earlier }),
+        (None, None) => Ok(()),
+    }
+}
+
+/// Each object's operations, in the order of their calls.
+fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>> {
+    let mut objects = BTreeMap::<u64, Vec<u32>>::new();
+    for (number, call) in (0..).zip(calls) {
+        // A read without an answer makes no difference, so it is left out.
+        if call.returned.is_some() || !model.is_read_only(&call.op, None) {
+            objects.entry(model.object(&call.op)).or_default().push(number);
+        }
+    }
+    let mut objects = objects.into_values().collect::<Vec<_>>();
+    for object in &mut objects {
+        object.sort_by_key(|&number| calls[number as usize].call);
+    }
+    objects
+}
+
+/// Checks the times of each client's operations. Returns whether some client called at the very time of its last answer.
+fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryError> {
+    let mut numbers = (0..calls.len()).collect::<Vec<_>>();
+    numbers.sort_by_key(|&number| (calls[number].client, calls[number].span().turn(number)));
+    let mut has_ties = false;
+    for (&number, next) in numbers.iter().zip(numbers.iter().skip(1).map(Some).chain([None])) {
+        let Call { client, call, returned, .. } = &calls[number];
+        let (client, line) = (*client, number + 1);
+        if let Some((at, _)) = returned
+            && at < call
+        {
+            return Err(HistoryError::ReturnBeforeCall { line, client, call: *call, returned: *at });
+        }
+        let Some(next) = next.filter(|next| calls[**next].client == client) else { continue };
+        let (call, next) = (calls[*next].call, next + 1);
+        match returned {
+            None => {
+                return Err(HistoryError::CallAfterGivingUp { line: next, client, call, other: line });
+            }
+            Some((until, _)) if *until > call => {
+                return Err(HistoryError::Overlap { line: next, client, call, other: line, until: *until });
+            }
+            Some((until, _)) => has_ties |= *until == call,
+        }
+    }
+    Ok(has_ties)
+}
+
+/// The most checks that shorten a counterexample, and the most steps of each.
+const CHECKS: usize = 400;
+const STEPS: u64 = 100_000;
+
+struct Custom<'a, M: Model> {
+    model: &'a M,
+    calls: &'a [Call<M::Op, M::Output>],
+    objects: Vec<Vec<u32>>,
+}
+
+type Classes<M> = Vec<(<M as Model>::Op, Option<<M as Model>::Output>)>;
+
+impl<'a, M: Model> Custom<'a, M> {
+    fn task(&self, operations: &[u32]) -> (Vec<Interval>, Classes<M>) {
+        let mut numbers = FastMap::<(&M::Op, Option<&M::Output>), u32>::default();
+        let mut intervals = Vec::with_capacity(operations.len());
+        let mut classes = Vec::new();
+        for &number in operations {
+            let Call { op, call, returned, .. } = &self.calls[number as usize];
+            let output = returned.as_ref().map(|(_, output)| output);
+            let class = *numbers.entry((op, output)).or_insert_with(|| {
+                classes.push((op.clone(), output.cloned()));
+                classes.len() as u32 - 1
+            });
+            intervals.push(Interval { call: *call, returned: returned.as_ref().map(|(at, _)| *at), class });
+        }
+        (intervals, classes)
+    }
+}
+
+impl<'a, M> Custom<'a, M>
+where
+    M: Model + Sync,
+    M::Op: Send,
+    M::Output: Send,
+    M::State: Send,
+{
+    fn problem(&self, operations: &[u32]) -> Problem<'a> {
+        let (intervals, classes) = self.task(operations);
+        Problem::new(&intervals, Transitions::new(self.model, classes))
+    }
+
+    /// The violation that a refutation shows, without the reads that it does not need. Reads can be removed one by one, because they
+    /// change nothing for the others.
+    fn violation(&self, object: usize, refutation: Refutation, options: &Options) -> Violation {
+        let operations = &self.objects[object];
+        let mut kept = refutation.core.iter().map(|&local| operations[local as usize]).collect::<Vec<_>>();
+        let mut found = (operations[refutation.stuck as usize], refutation.states);
+        let mut place = if options.explain { kept.len() } else { 0 };
+        while place > 0 && options.has_time() {
+            place -= 1;
+            let Call { op, returned, .. } = &self.calls[kept[place] as usize];
+            if self.model.is_read_only(op, returned.as_ref().map(|(_, output)| output)) {
+                let mut rest = kept.clone();
+                rest.remove(place);
+                if let Some(refuted) = self.refute(&rest, options) {
+                    (kept, found) = (rest, refuted);
+                }
+            }
+        }
+        let (stuck, states) = (found.0 as usize, found.1.join(" or "));
+        let reason = match kept.len() {
+            1 => format!("operation {stuck} is possible in no order"),
+            count => format!(
+                "operation {stuck} fits nowhere: whatever the order of these {count} operations, what is there \
+                 then is {states}"
+            ),
+        };
+        let counterexample = kept.into_iter().map(|number| number as usize).collect();
+        Violation::new(stuck, None, reason, counterexample)
+    }
+
+    /// Looks for an order that keeps real time, and the order of each client even where its times are equal.
+    fn order_in_turn(&self, near: &[usize], options: &Options) -> Result<Option<Vec<usize>>, Why> {
+        let (mut asked, mut classes) = (Vec::new(), Vec::new());
+        for (object, operations) in (0..).zip(&self.objects) {
+            let (intervals, of_object) = self.task(operations);
+            asked.extend(operations.iter().zip(intervals).map(|(&number, interval)| {
+                let span = self.calls[number as usize].span();
+                CustomOp { number, span, object, class: interval.class }
+            }));
+            classes.push(of_object);
+        }
+        let transitions = |object: u32| Transitions::new(self.model, classes[object as usize].clone());
+        search_in_time(&asked, near, classes.len(), transitions, options)
+    }
+
+    /// The violation if `order_in_turn` finds no order, without the objects and reads that it does not need.
+    fn violation_in_turn(&self, options: &Options) -> Violation {
+        let reads = |&&number: &&u32| {
+            let Call { op, returned, .. } = &self.calls[number as usize];
+            self.model.is_read_only(op, returned.as_ref().map(|(_, output)| output))
+        };
+        let reads = self.objects.iter().flatten().filter(reads).map(|&read| vec![read]);
+        let groups = self.objects.iter().cloned().chain(reads).take(if options.explain { CHECKS } else { 0 });
+        let mut kept = self.objects.clone();
+        for group in groups.take_while(|_| options.has_time()) {
+            let without = |object: &Vec<u32>| {
+                object.iter().copied().filter(|number| !group.contains(number)).collect::<Vec<_>>()
+            };
+            let objects = kept.iter().map(without).collect::<Vec<_>>();
+            let rest = Custom { model: self.model, calls: self.calls, objects };
+            if matches!(rest.order_in_turn(&[], &options.clone().steps(STEPS)), Ok(None)) {
+                kept = rest.objects;
+            }
+        }
+        let mut counterexample = kept.into_iter().flatten().map(|number| number as usize).collect::<Vec<_>>();
+        counterexample.sort_unstable_by_key(|&number| self.calls[number].span().turn(number));
+        let end = |&&number: &&usize| self.calls[number].returned.as_ref().map(|(at, _)| (*at, number));
+        let stuck = *counterexample.iter().max_by_key(end).expect("nothing at all is linearizable");
+        let reason = format!(
+            "no order of these {} operations, with each client's in its own order and in real time, explains the answers",
+            counterexample.len()
+        );
+        Violation::new(stuck, None, reason, counterexample)
+    }
+
+    /// The operation that no order of these can get past, and the states there; `None` if they have an order, or the search takes too long.
+    fn refute(&self, operations: &[u32], options: &Options) -> Option<(u32, Vec<String>)> {
+        let mut search = self.problem(operations).search(Sequence::EarliestReturn);
+        let is_refuted = run_within(&mut *search, STEPS, options) == Outcome::Exhausted;
+        let stuck = search.stuck().filter(|_| is_refuted)?;
+        Some((operations[stuck as usize], search.states_when_stuck()))
+    }
+}
+
+impl<'a, M> Cases<'a> for Custom<'a, M>
+where
+    M: Model + Sync,
+    M::Op: Send + Sync,
+    M::Output: Send + Sync,
+    M::State: Send,
+{
+    type Refutation = Refutation;
+
+    fn count(&self) -> usize {
+        self.objects.len()
+    }
+
+    fn operations(&self, object: usize) -> usize {
+        self.objects[object].len()
+    }
+
+    fn are_many(&self) -> bool {
+        self.calls.len() > 20_000
+    }
+
+    fn begin(&'a self, object: usize) -> Progress<'a, Refutation> {
+        Progress::Searching(searches(move || self.problem(&self.objects[object])))
+    }
+
+    fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
+        self.problem(&self.objects[object]).search(Sequence::EarliestCall)
+    }
+
+    fn refuted(&self, object: usize, search: &dyn AnySearch) -> Refutation {
+        let operations = &self.objects[object];
+        let stuck = search.stuck().expect("an exhausted search stopped at a return");
+        let call = |local: u32| &self.calls[operations[local as usize] as usize];
+        let end = call(stuck).returned.as_ref().map_or(u64::MAX, |(at, _)| *at);
+        // A read that returned later may have found what was called later.
+        let is_late_read = |local: &u32| {
+            let Call { op, returned, .. } = call(*local);
+            returned
+                .as_ref()
+                .is_some_and(|(at, output)| *at > end && self.model.is_read_only(op, Some(output)))
+        };
+        let called = (0..operations.len() as u32).take_while(|&local| call(local).call <= end);
+        let core = called.filter(|local| !is_late_read(local)).collect();
+        Refutation { core, stuck, states: search.states_when_stuck() }
+    }
+}

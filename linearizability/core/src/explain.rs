@@ -1,0 +1,178 @@
+//! From "there is no order" to a few operations and a sentence.
+//!
+//! [`first`] finds the first wrong answer. [`shrink`] takes away the operations that the contradiction does not need, unless [`narrow`]
+//! knows from the data type where to look. [`found`] says what is wrong with the answer.
+pub(crate) mod first;
+pub(crate) mod found;
+mod narrow;
+mod set;
+mod shrink;
+
+use std::collections::BTreeSet;
+
+use self::shrink::{Stuck, shrink};
+use crate::{
+    DataType, History, Op, Options, Output, Violation,
+    model::AnyObject,
+    objects::{Object, Task},
+    refutation::Refutation,
+    search::{
+        Outcome, Sequence,
+        pace::run_within,
+        window::{Event, Window},
+    },
+};
+
+/// The violation that a refutation of this object shows. `wrong` is the answer without which there would be none, if that is known.
+pub(crate) fn explain(
+    history: &History,
+    object: &Object,
+    refutation: Refutation,
+    wrong: Option<u32>,
+    options: &Options,
+) -> Violation {
+    let stuck = wrong.unwrap_or(refutation.stuck);
+    if refutation.core.len() > FEW
+        && let Some(core) = narrow::narrow(history, object, stuck, refutation.core.len(), options)
+    {
+        let mut violation = unexplained(history, object, Refutation { core, stuck, states: Vec::new() });
+        violation.reason += &match violation.counterexample.len() {
+            1 => ": nothing that was called by then explains it".to_owned(),
+            count => format!(", whatever the order of these {count} operations"),
+        };
+        return violation;
+    }
+    let cut = shrink(history, object, refutation.core, options);
+    let found = cut.stuck().unwrap_or_else(|| {
+        // If this takes too long to find out, it is the operation that stopped the first search, or else the last one that returned.
+        let returned = |&&local: &&u32| Some(cut.get(local).returned).filter(|&at| at < u64::MAX);
+        let last = *cut.kept.iter().max_by_key(returned).expect("nothing at all is linearizable");
+        let operation = if cut.kept.contains(&refutation.stuck) { refutation.stuck } else { last };
+        Stuck { operation, states: refutation.states }
+    });
+    // A search knows the answers of operations that are still open, and so it may get stuck before the first wrong one.
+    let Stuck { operation, states } = match wrong.filter(|wrong| cut.kept.contains(wrong)) {
+        Some(wrong) if wrong != found.operation => Stuck { operation: wrong, states: Vec::new() },
+        _ => found,
+    };
+    let number = |local: u32| object.operations[local as usize] as usize;
+    let stuck = number(operation);
+    let counterexample = cut.kept.iter().map(|&local| number(local)).collect::<Vec<_>>();
+    let what = format!("line {}: {}", history.line(stuck), history.shown(stuck));
+    let reason = match (&counterexample[..], cut.since) {
+        ([_], _) => format!("{what} is possible in no order: nothing that was ever called explains it"),
+        (others, _) if states.is_empty() => {
+            format!("{what} fits nowhere, whatever the order of these {} operations", others.len())
+        }
+        (others, 0) => format!(
+            "{what} fits nowhere: whatever the order of these {} operations, what is there then is {}",
+            others.len(),
+            listed(history, &states),
+        ),
+        (others, _) => format!(
+            "{what} fits nowhere: whatever was there before, and whatever the order of these {} operations, what \
+             is there then is {}",
+            others.len(),
+            listed(history, &states),
+        ),
+    };
+    let place = cut.kept.iter().position(|&local| local == operation).expect("the stuck operation is kept");
+    let mut violation = Violation::new(stuck, object.key(history), reason, counterexample);
+    violation.prefix = prefix_before(history, &object.only(&cut.kept), place as u32, options);
+    violation
+}
+
+/// The violation as it was found.
+pub(crate) fn unexplained(history: &History, object: &Object, refutation: Refutation) -> Violation {
+    let number = |local: u32| object.operations[local as usize] as usize;
+    let stuck = number(refutation.stuck);
+    let reason = format!("line {}: {} fits nowhere", history.line(stuck), history.shown(stuck));
+    Violation::new(stuck, object.key(history), reason, refutation.core.into_iter().map(number).collect())
+}
+
+/// A few states in words.
+fn listed(history: &History, states: &[String]) -> String {
+    let known = states.iter().filter(|state| !state.contains(SOMETHING_ELSE));
+    let known = known.map(|state| shortened(&history.state_in_words(state)));
+    let known = known.collect::<BTreeSet<_>>();
+    match known.len() {
+        0 => "something else".to_owned(),
+        1..=4 => known.into_iter().collect::<Vec<_>>().join(" or "),
+        _ => "one of many other things".to_owned(),
+    }
+}
+
+/// The beginning and the end of a long value.
+fn shortened(state: &str) -> String {
+    let characters = state.chars().collect::<Vec<_>>();
+    match characters.len() {
+        0..=48 => state.to_owned(),
+        length => characters[..24].iter().chain(&['…']).chain(&characters[length - 23..]).collect(),
+    }
+}
+
+/// A value that no history holds.
+const SOMETHING_ELSE: &str = "neither null nor anything that an operation mentions";
+
+/// An order of an object's operations up to the return of `stuck`: those that return later may return at any
+/// time. Empty if it would take too long to find.
+pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, options: &Options) -> Vec<usize> {
+    if !options.has_time() {
+        return Vec::new();
+    }
+    let Task { mut intervals, classes } = object.task(history);
+    let events = Window::new(&intervals).events;
+    let end = events.iter().position(|event| *event == Event::Return(stuck)).expect("it returned");
+    let called = events[..end].iter().filter(|event| matches!(event, Event::Call(_))).count();
+    for event in &events[end..] {
+        if let Event::Return(operation) = event {
+            intervals[*operation as usize].returned = None;
+        }
+    }
+    intervals.truncate(called);
+    let steps = steps(history, object.operations.len());
+    match attempt(&AnyObject::of(history), Task { intervals, classes }, steps, options).0 {
+        Attempted::Order(order) => {
+            order.iter().map(|&local| object.operations[local as usize] as usize).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The most steps for the check of one cut. A cut that takes longer to check is not made.
+const STEPS: u64 = 100_000;
+
+/// How many steps a check of so many operations may take. Each step copies what a set or a queue holds, so that fewer take as long where
+/// there are many operations.
+fn steps(history: &History, operations: usize) -> u64 {
+    let is_copied =
+        history.is_read_whole() || matches!(history.data_type(), DataType::Queue | DataType::PriorityQueue);
+    if is_copied { STEPS * 100 / operations.max(100) as u64 } else { STEPS }
+}
+
+/// With more operations than this, the beginning is removed first, because that removes the most.
+const MANY: usize = 1_000;
+/// Up to this many operations are easy to read, even with their beginning.
+const FEW: usize = 6;
+
+enum Attempted {
+    Order(Vec<u32>),
+    Refuted { stuck: u32, states: Vec<String> },
+    TooLong,
+}
+
+/// Searches for an order within this number of steps. Also returns how many steps it took.
+fn attempt(model: &AnyObject, task: Task<Op, Output>, steps: u64, options: &Options) -> (Attempted, u64) {
+    // Of a few operations it is worth while to know exactly where they get stuck.
+    let sequence = if task.intervals.len() <= 64 { Sequence::Exhaustive } else { Sequence::EarliestReturn };
+    let mut search = task.problem(model).search(sequence);
+    let attempted = match run_within(&mut *search, steps, options) {
+        Outcome::Found => Attempted::Order(search.order()),
+        Outcome::Exhausted => {
+            let stuck = search.stuck().expect("an exhausted search stopped at a return");
+            Attempted::Refuted { stuck, states: search.states_when_stuck() }
+        }
+        Outcome::OutOfSteps => Attempted::TooLong,
+    };
+    (attempted, search.steps())
+}

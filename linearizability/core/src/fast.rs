@@ -1,0 +1,101 @@
+//! Types that can be judged in O(n log n), as long as no value was put into the object twice.
+//!
+//! Deciding linearizability is NP-complete even for one register (Gibbons & Korach 1997), but what makes it so is
+//! not knowing which write a read saw. When values are unambiguous, a register is a matter of intervals on a
+//! line, and so are a queue, a stack, a priority queue and a log.
+//!
+//! Every path here ends in an order, or in a few operations that are not linearizable by themselves, or in
+//! "does not apply"; then the search decides. Monitors of this kind have been published and found unsound
+//! (Abdulla et al. 2025), so orders and cores are both checked against the definition by the tests.
+mod lives;
+mod log;
+mod priority_queue;
+mod queue;
+mod register;
+mod set;
+mod stack;
+mod text_log;
+mod unanswered;
+#[cfg(test)]
+mod tests;
+
+use crate::{
+    DataType, History,
+    history::Packed,
+    objects::Object,
+    search::window::{Event, Interval, events_of},
+};
+
+/// What a polynomial path found. Operations are numbered within their object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Shortcut {
+    /// A linearization.
+    Order(Vec<u32>),
+    /// Operations that have no linearization, whatever else happened.
+    Core(Vec<u32>),
+    /// An ambiguous value, too many takings without an answer, or an operation that is not understood here.
+    DoesNotApply,
+}
+
+/// The operations of one object, in the order of their calls.
+#[derive(Clone, Copy)]
+pub(crate) struct Operations<'a> {
+    packed: &'a [Packed],
+    numbers: &'a [u32],
+    pub(crate) history: &'a History,
+}
+
+impl<'a> Operations<'a> {
+    pub(crate) fn of(history: &'a History, object: &'a Object) -> Self {
+        Operations { packed: history.packed(), numbers: &object.operations, history }
+    }
+
+    pub(crate) fn len(self) -> usize {
+        self.numbers.len()
+    }
+
+    pub(crate) fn get(self, local: u32) -> &'a Packed {
+        &self.packed[self.numbers[local as usize] as usize]
+    }
+
+    /// The calls and returns, in the order of their times.
+    pub(crate) fn events(self) -> Vec<Event> {
+        let interval = |(_, it): (u32, &Packed)| Interval {
+            call: it.call,
+            returned: (!it.is_open()).then_some(it.returned),
+            class: 0,
+        };
+        events_of(&self.iter().map(interval).collect::<Vec<_>>())
+    }
+
+    pub(crate) fn iter(self) -> impl Iterator<Item = (u32, &'a Packed)> + Clone {
+        let packed = self.packed;
+        (0..).zip(self.numbers).map(move |(local, &number)| (local, &packed[number as usize]))
+    }
+}
+
+pub(crate) fn judge(history: &History, object: &Object) -> Shortcut {
+    let operations = Operations::of(history, object);
+    match history.data_type() {
+        DataType::Register | DataType::CasRegister | DataType::KeyValue => {
+            let finding = match register::judge(operations) {
+                Shortcut::DoesNotApply if history.data_type() == DataType::KeyValue => {
+                    text_log::judge(operations)
+                }
+                finding => finding,
+            };
+            match finding {
+                Shortcut::DoesNotApply => register::unwritten(operations)
+                    .map_or(Shortcut::DoesNotApply, |read| Shortcut::Core(vec![read])),
+                finding => finding,
+            }
+        }
+        DataType::Queue => queue::judge(operations),
+        DataType::Stack => stack::judge(operations),
+        DataType::PriorityQueue => priority_queue::judge(operations),
+        DataType::AppendLog => log::judge(operations),
+        DataType::Set if !history.is_split_by_element() => set::judge(operations),
+        // The other types need a search, and have one of their own in `specialized`.
+        _ => Shortcut::DoesNotApply,
+    }
+}

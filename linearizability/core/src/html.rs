@@ -1,0 +1,211 @@
+//! A history and its verdict as one self-contained page.
+//!
+//! Lanes per client, an interval per operation, the moment at which each takes place, the operation that got
+//! stuck. The page draws only what is in its window, so that 100,000 operations open as quickly as ten, and it
+//! loads nothing from anywhere.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
+
+use serde::Serialize;
+
+use crate::{History, Operation, Ticks, Verdict};
+
+/// What the page is made from. Operations are rows, to keep the file small.
+#[derive(Serialize)]
+struct Page<'a> {
+    title: &'a str,
+    verdict: &'static str,
+    reason: String,
+    stuck: Option<usize>,
+    /// The few operations that contradict each other, the stuck one among them.
+    counterexample: Vec<usize>,
+    /// The operations that are drawn together above the lanes; see [`together`].
+    together: Vec<(usize, usize, usize)>,
+    /// As the file calls them, in the order of the lanes.
+    clients: Vec<String>,
+    keys: Vec<String>,
+    /// None if the times of the rows are those of the file.
+    times: Option<Times>,
+    operations: Vec<Row>,
+}
+
+/// How the times of the rows are to be read: they count from the first call.
+#[derive(Serialize)]
+struct Times {
+    /// The time of that call, as it stands in the file.
+    since: String,
+    /// How much a unit is in the rows, which have whole numbers.
+    ticks: u64,
+    /// Empty if the file does not say it.
+    unit: &'static str,
+    #[serde(skip)]
+    first: u64,
+}
+
+impl Times {
+    /// Times near 0 whose unit nobody knows can be read as they are.
+    fn of(history: &History) -> Option<Times> {
+        let first = history.operations().map(|operation| operation.call).min()?;
+        let end = |operation: Operation| operation.returned.map_or(operation.call, |end| end.at);
+        let span = history.operations().map(end).max()? - first;
+        let Ticks { per_unit, per_second } = history.ticks();
+        let (ticks, unit) = match per_second {
+            Some(per_second) => readable(span, per_second),
+            None if per_unit > 1 || first > span => (per_unit, ""),
+            None => return None,
+        };
+        Some(Times { since: history.written_time(first), ticks, unit, first })
+    }
+}
+
+/// The greatest unit of which a history lasts a hundred at least, or else the smallest that its clock can tell.
+fn readable(span: u64, per_second: u64) -> (u64, &'static str) {
+    let units = [(1, "s"), (1_000, "ms"), (1_000_000, "µs"), (1_000_000_000, "ns")];
+    let units = units.into_iter().filter(|(parts, _)| per_second.is_multiple_of(*parts));
+    let units = units.map(|(parts, unit)| (per_second / parts, unit)).collect::<Vec<_>>();
+    let is_long = |(ticks, _): &&(u64, &str)| span / ticks >= 100;
+    *units.iter().find(is_long).or(units.last()).expect("every clock can tell seconds")
+}
+
+/// Lane, key, call, return, text, line, moment, place in the order.
+type Row = (usize, usize, u64, Option<u64>, String, usize, Option<u64>, Option<usize>);
+
+/// Writes the page. Equal histories and verdicts give equal bytes.
+///
+/// # Errors
+/// Those of `out`.
+pub fn write(out: &mut impl io::Write, title: &str, history: &History, verdict: &Verdict) -> io::Result<()> {
+    let page = page(title, history, verdict);
+    let json = serde_json::to_string(&page)?;
+    let [before, middle, after, end] = PARTS;
+    out.write_all(before.as_bytes())?;
+    out.write_all(include_str!("html/page.css").as_bytes())?;
+    out.write_all(middle.as_bytes())?;
+    // A value may say `</script>` or `<!--`; in JSON, `<` can be said otherwise.
+    out.write_all(json.replace('<', "\\u003c").as_bytes())?;
+    out.write_all(after.as_bytes())?;
+    out.write_all(include_str!("html/page.js").as_bytes())?;
+    out.write_all(end.as_bytes())
+}
+
+/// The page around the style, the data and the script.
+const PARTS: [&str; 4] = [
+    "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<meta name=\"viewport\" content=\"width=device-width\">\n<title>History</title>\n<style>\n",
+    concat!("</style>\n", include_str!("html/page.html"), "<script type=\"application/json\" id=\"data\">"),
+    "</script>\n<script>\n",
+    "</script>\n</html>\n",
+];
+
+fn page<'a>(title: &'a str, history: &History, verdict: &Verdict) -> Page<'a> {
+    let (word, reason, order) = match verdict {
+        Verdict::Linearizable { order } => {
+            ("linearizable", "An order explains every answer.".to_owned(), &order[..])
+        }
+        Verdict::NotLinearizable(violation) => {
+            ("not linearizable", violation.reason.clone(), &violation.prefix[..])
+        }
+        Verdict::Unknown { why, prefix } => ("not decided", why.to_string(), &prefix[..]),
+        other => ("not decided", format!("{other:?}"), &[][..]),
+    };
+    let mut clients: Vec<u64> = history.operations().map(|operation| operation.client).collect();
+    clients.sort_unstable();
+    clients.dedup();
+    let mut keys = BTreeMap::new();
+    for operation in history.operations() {
+        let label = operation.key.as_ref().map_or(String::new(), ToString::to_string);
+        let next = keys.len();
+        keys.entry(label).or_insert(next);
+    }
+    let moments = moments(history, order);
+    let times = Times::of(history);
+    let first = times.as_ref().map_or(0, |times| times.first);
+    let row = |number: usize| -> Row {
+        let operation = history.operation(number);
+        let lane = clients.binary_search(&operation.client).unwrap_or_default();
+        let label = operation.key.as_ref().map_or(String::new(), ToString::to_string);
+        let on = operation.key.as_ref().map_or(String::new(), |key| format!("{key}: "));
+        let answer =
+            operation.returned.as_ref().map_or("?".to_owned(), |returned| returned.output.to_string());
+        let text = format!("{on}{} → {answer}", operation.op);
+        let place = moments.get(&number);
+        (
+            lane,
+            keys[&label],
+            operation.call - first,
+            operation.returned.as_ref().map(|returned| returned.at - first),
+            text,
+            history.line(number),
+            place.map(|(moment, _)| *moment - first),
+            place.map(|(_, place)| *place),
+        )
+    };
+    let mut operations: Vec<usize> = (0..history.len()).collect();
+    operations.sort_by_cached_key(|&number| (history.operation(number).call, number));
+    let places = operations.iter().copied().zip(0..).collect::<BTreeMap<usize, usize>>();
+    let shown = |number: &usize| places.get(number).copied();
+    let (stuck, counterexample) = match verdict {
+        Verdict::NotLinearizable(violation) => {
+            (shown(&violation.stuck), violation.counterexample.iter().filter_map(shown).collect())
+        }
+        _ => (None, Vec::new()),
+    };
+    let operations = operations.into_iter().map(row).collect::<Vec<_>>();
+    let together = stuck.map_or_else(Vec::new, |stuck| together(&operations, &counterexample, stuck));
+    let mut labels = vec![String::new(); keys.len()];
+    for (label, place) in &keys {
+        labels[*place].clone_from(label);
+    }
+    let clients = clients.into_iter().map(|client| history.client_name(client)).collect();
+    Page {
+        title,
+        verdict: word,
+        reason,
+        stuck,
+        counterexample,
+        together,
+        clients,
+        keys: labels,
+        times,
+        operations,
+    }
+}
+
+/// Of a long counterexample, so many operations around the stuck one are drawn together.
+const TOGETHER: usize = 20;
+
+/// The operations of a counterexample, each with the ranks of its call and its return among their times. Ranks keep what came before
+/// what, and drop the distances, so that operations that are hours apart fit into one picture.
+fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
+    let mut shown = counterexample.to_vec();
+    shown.sort_by_key(|place| place.abs_diff(stuck));
+    shown.truncate(TOGETHER);
+    shown.sort_unstable();
+    let ends = |place: usize| {
+        let (_, _, call, returned, ..) = rows[place];
+        [call, returned.unwrap_or(u64::MAX)]
+    };
+    let times = shown.iter().flat_map(|&place| ends(place)).collect::<BTreeSet<_>>();
+    let ranked = |place: usize| {
+        let [call, returned] = ends(place).map(|time| times.range(..time).count());
+        (place, call, returned)
+    };
+    shown.into_iter().map(ranked).collect()
+}
+
+/// When each ordered operation takes place: as early as the order allows.
+fn moments(history: &History, order: &[usize]) -> BTreeMap<usize, (u64, usize)> {
+    let mut now = 0;
+    let mut moments = BTreeMap::new();
+    for (place, &number) in order.iter().enumerate() {
+        let operation = history.operation(number);
+        // The prefix of a history that was not decided lists one object after the other: time starts anew.
+        if operation.returned.as_ref().is_some_and(|returned| returned.at < now) {
+            now = 0;
+        }
+        now = now.max(operation.call);
+        moments.insert(number, (now, place));
+    }
+    moments
+}

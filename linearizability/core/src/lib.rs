@@ -1,0 +1,39 @@
+#![doc = include_str!("../README.md")]
+pub mod model;
+mod options;
+
+// The ladder, and its rungs.
+mod check;
+mod constant;
+mod ties;
+mod objects;
+mod fast;
+mod blocks;
+mod search;
+mod specialized;
+
+// What is made of a verdict.
+mod refutation;
+mod explain;
+mod verify;
+pub mod html;
+
+mod custom;
+mod monitor;
+pub mod generate;
+
+// The weaker models build on this. What is hidden from the docs is for them, and may change with any version.
+#[doc(hidden)]
+pub mod sessions;
+
+pub use check::check;
+pub use custom::{Call, check_model, verify_model};
+pub use model::Model;
+pub use monitor::{Alarm, Monitor};
+pub use options::Options;
+pub use synod_linearizability_histories::{
+    DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Return,
+    UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
+};
+use synod_linearizability_histories::{DataTypes, Ticks, function, hash, history, symbol};
+pub use verify::{OrderError, verify};

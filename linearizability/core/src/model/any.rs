@@ -1,0 +1,141 @@
+//! Any of the built-in objects, so that what judges histories is compiled once and not for each of them.
+use super::{
+    Accounts, AppendLog, Bank, Counter, FencedLock, KeyValue, Lock, Object, PriorityQueue, Queue,
+    ReentrantLock, Set, Stack, WholeSet,
+};
+use crate::{DataType, History, Op, Output, Value, history::Start};
+
+macro_rules! any_object {
+    ($($name:ident)*) => {
+        #[derive(Clone, Debug)]
+        pub(crate) enum AnyObject {
+            $($name($name),)*
+        }
+
+        /// The state of an object of the same name.
+        #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+        pub(crate) enum AnyState {
+            $($name(<$name as Object>::State),)*
+        }
+
+        impl Object for AnyObject {
+            type State = AnyState;
+
+            fn initial(&self) -> AnyState {
+                match self {
+                    $(AnyObject::$name(object) => AnyState::$name(Object::initial(object)),)*
+                }
+            }
+
+            fn apply(&self, state: &AnyState, op: &Op) -> Option<(AnyState, Output)> {
+                match (self, state) {
+                    $((AnyObject::$name(object), AnyState::$name(state)) => {
+                        let (after, output) = object.apply(state, op)?;
+                        Some((AnyState::$name(after), output))
+                    })*
+                    _ => None,
+                }
+            }
+
+            fn answered(&self, state: &AnyState, op: &Op, output: Option<&Output>) -> Option<AnyState> {
+                match (self, state) {
+                    $((AnyObject::$name(object), AnyState::$name(state)) => {
+                        object.answered(state, op, output).map(AnyState::$name)
+                    })*
+                    _ => None,
+                }
+            }
+
+            fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
+                match self {
+                    $(AnyObject::$name(object) => Object::is_read_only(object, op, output),)*
+                }
+            }
+
+            fn describe(&self, state: &AnyState) -> String {
+                match (self, state) {
+                    $((AnyObject::$name(object), AnyState::$name(state)) => Object::describe(object, state),)*
+                    _ => format!("{state:?}"),
+                }
+            }
+
+            fn heap_bytes(&self, state: &AnyState) -> usize {
+                match state {
+                    AnyState::Queue(values) | AnyState::PriorityQueue(values) | AnyState::WholeSet(values) => {
+                        values.capacity() * size_of::<Value>()
+                    }
+                    AnyState::Bank(balances) | AnyState::Accounts((_, balances)) => size_of_val(&balances[..]),
+                    AnyState::KeyValue(Some(Value::Text(text))) => text.len(),
+                    // A chain shares all its links but the last with other states.
+                    AnyState::Stack(_) | AnyState::AppendLog(_) => 2 * size_of::<Value>(),
+                    _ => 0,
+                }
+            }
+
+            fn refilled(&self, state: &AnyState) -> Option<Vec<Op>> {
+                match (self, state) {
+                    $((AnyObject::$name(object), AnyState::$name(state)) => object.refilled(state),)*
+                    _ => None,
+                }
+            }
+
+            fn is_overwritten(&self) -> bool {
+                match self {
+                    $(AnyObject::$name(object) => object.is_overwritten(),)*
+                }
+            }
+        }
+    };
+}
+
+any_object! {
+    KeyValue Queue Stack Set WholeSet PriorityQueue Counter Bank Accounts AppendLog Lock ReentrantLock FencedLock
+}
+
+impl AnyObject {
+    /// The model of the objects that a history is about.
+    pub(crate) fn of(history: &History) -> Self {
+        let accounts = history.accounts();
+        match (history.data_type(), history.start()) {
+            (DataType::Bank, Start::Open) => AnyObject::Accounts(Accounts { balances: None, accounts }),
+            (DataType::Bank, Start::Balances(balances)) => {
+                AnyObject::Accounts(Accounts { balances: Some(balances.to_vec()), accounts })
+            }
+            (DataType::Set, _) if history.is_read_whole() => AnyObject::WholeSet(WholeSet),
+            (data_type, _) => AnyObject::new(data_type, history.initial(), accounts),
+        }
+    }
+
+    /// Makes an object of this type. `initial` replaces the usual initial value of the type. Only a bank has `accounts`.
+    pub(crate) fn new(data_type: DataType, initial: Option<&Value>, accounts: usize) -> Self {
+        match data_type {
+            DataType::Register | DataType::CasRegister | DataType::KeyValue => {
+                AnyObject::register(initial.cloned())
+            }
+            DataType::Queue => AnyObject::Queue(Queue),
+            DataType::Stack => AnyObject::Stack(Stack),
+            DataType::Set => AnyObject::Set(Set),
+            DataType::PriorityQueue => AnyObject::PriorityQueue(PriorityQueue),
+            // A counter that does not start with 0 is a key that does not.
+            DataType::Counter if initial.is_some() => AnyObject::register(initial.cloned()),
+            DataType::Counter => AnyObject::Counter(Counter),
+            DataType::Bank => {
+                let initial = match initial {
+                    Some(Value::Number(initial)) => *initial,
+                    _ => Bank::INITIAL,
+                };
+                AnyObject::Bank(Bank { accounts, initial })
+            }
+            DataType::AppendLog => AnyObject::AppendLog(AppendLog),
+            DataType::Lock => AnyObject::Lock(Lock),
+            DataType::ReentrantLock => AnyObject::ReentrantLock(ReentrantLock),
+            DataType::FencedLock => AnyObject::FencedLock(FencedLock),
+            other => unreachable!("each data type has a model, but {other} has none"),
+        }
+    }
+
+    /// Makes a register, or a key, that holds this value at first.
+    pub(crate) fn register(initial: Option<Value>) -> Self {
+        AnyObject::KeyValue(KeyValue { initial })
+    }
+}

@@ -1,0 +1,100 @@
+//! How much a check may cost.
+use std::time::{Duration, Instant};
+
+use crate::Why;
+
+/// Bounds on a check. Beyond one of them the verdict is [`Unknown`](crate::Verdict::Unknown).
+///
+/// Without bounds a check always decides; in the worst case (many operations open at once, few values) it needs
+/// time and memory exponential in the number of open operations.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Options {
+    /// Steps of the model, over all objects together. The same bound gives the same verdict everywhere.
+    pub steps: Option<u64>,
+    /// Bytes that the search may hold, estimated.
+    pub memory: Option<usize>,
+    /// How long the check may take, with the explanation of a violation: what is not cut down by then stays as it is. The one
+    /// bound by which the verdict depends on the machine.
+    pub timeout: Option<Duration>,
+    /// Whether a violation is cut down to a few operations, and told in a sentence (it is, unless given). Without
+    /// that, its counterexample is whatever the check itself came upon.
+    pub explain: bool,
+    /// When the timeout began to run; `None` until a check starts it.
+    since: Option<Instant>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Options { steps: None, memory: None, timeout: None, explain: true, since: None }
+    }
+}
+
+impl Options {
+    /// Bounds the steps of the model.
+    pub fn steps(mut self, steps: u64) -> Self {
+        self.steps = Some(steps);
+        self
+    }
+
+    /// Bounds the bytes held.
+    pub fn memory(mut self, bytes: usize) -> Self {
+        self.memory = Some(bytes);
+        self
+    }
+
+    /// Says whether a violation is explained.
+    pub fn explain(mut self, explain: bool) -> Self {
+        self.explain = explain;
+        self
+    }
+
+    /// The same bounds with the time that is left since a moment, for several checks that share one timeout.
+    ///
+    /// ```
+    /// use std::time::{Duration, Instant};
+    /// use synod_linearizability_core::Options;
+    ///
+    /// let (options, since) = (Options::default().timeout(Duration::from_secs(10)), Instant::now());
+    /// // Here would be the first check. The second gets what that one left.
+    /// assert!(options.left_since(since).timeout <= options.timeout);
+    /// ```
+    pub fn left_since(&self, since: Instant) -> Self {
+        let timeout = self.timeout.map(|timeout| timeout.saturating_sub(since.elapsed()));
+        Options { timeout, since: None, ..self.clone() }
+    }
+
+    /// Starts the clock, unless it runs already. All checks that are given the result, or a clone of it, share one timeout.
+    pub fn started(&self) -> Self {
+        Options { since: self.since.or_else(|| self.timeout.map(|_| Instant::now())), ..self.clone() }
+    }
+
+    /// The bound on memory or time that is met by work that holds `bytes`. Every part of a check asks here.
+    ///
+    /// The last twentieth of the time is kept back, to free the memory and to write the verdict.
+    #[doc(hidden)]
+    pub fn exceeded(&self, bytes: usize) -> Option<Why> {
+        let time = || self.timeout.filter(|&limit| self.elapsed() >= limit - limit / 20).map(Why::Time);
+        self.memory.filter(|&limit| bytes > limit).map(Why::Memory).or_else(time)
+    }
+
+    /// Whether there is time to begin more work.
+    pub fn has_time(&self) -> bool {
+        self.exceeded(0).is_none()
+    }
+
+    /// The bounds for writing the verdict, which may use half of the time that was kept back.
+    pub(crate) fn with_reserve(&self) -> Self {
+        Options { timeout: self.timeout.map(|limit| limit.saturating_add(limit / 40)), ..self.clone() }
+    }
+
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    /// Bounds the time.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = Some(timeout);
+        self
+    }
+}

@@ -1,0 +1,51 @@
+//! The bounds of a judgement that has begun.
+use std::cell::Cell;
+
+use crate::{Options, Why};
+
+/// The limits, and the steps spent so far. All parts of a judgement spend from the same steps, searches or not.
+pub struct Bounds {
+    pub(crate) options: Options,
+    /// The most bytes that a relation has held.
+    held: Cell<usize>,
+    spent: Cell<u64>,
+}
+
+/// How many entries of a table can be gone through in the time that a search takes for one step.
+const ENTRIES_PER_STEP: usize = 512;
+
+impl Bounds {
+    pub fn new(options: &Options) -> Self {
+        Bounds { options: options.started(), held: Cell::new(0), spent: Cell::new(0) }
+    }
+
+    /// Notes that a relation holds so many bytes, and returns the first bound that is met. A bound that is met stays met.
+    pub fn hold(&self, bytes: usize) -> Option<Why> {
+        self.held.set(self.held.get().max(bytes));
+        self.met(0, 0)
+    }
+
+    /// Spends steps for going through this many entries, and returns the first bound that is met.
+    pub fn spend(&self, entries: usize) -> Option<Why> {
+        self.spent.set(self.spent.get().saturating_add((entries / ENTRIES_PER_STEP) as u64));
+        self.met(0, 0)
+    }
+
+    /// As [`spend`](Bounds::spend), for a table with a row for each event and a column for each client, of numbers of 32 bits.
+    pub fn spend_table(&self, events: usize, clients: usize) -> Option<Why> {
+        let entries = events.saturating_mul(clients);
+        self.spend(entries).or_else(|| self.met(0, entries.saturating_mul(4)))
+    }
+
+    /// Whether half of the steps or half of the time is spent.
+    pub(crate) fn is_half_spent(&self) -> bool {
+        let steps = self.options.steps.is_some_and(|limit| self.spent.get() >= limit / 2);
+        steps || self.options.timeout.is_some_and(|limit| self.options.elapsed() >= limit / 2)
+    }
+
+    /// The first bound that is met by a search that took `steps` and holds `bytes`.
+    pub fn met(&self, steps: u64, bytes: usize) -> Option<Why> {
+        let steps = self.options.steps.filter(|limit| self.spent.get().saturating_add(steps) >= *limit);
+        steps.map(Why::Steps).or_else(|| self.options.exceeded(bytes.saturating_add(self.held.get())))
+    }
+}

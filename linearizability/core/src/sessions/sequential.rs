@@ -1,0 +1,176 @@
+//! Sequential consistency: one order of all operations, of all objects, in which each client's keep theirs.
+//!
+//! It is not local: two objects may each have an order, and together none (the store buffer of every textbook). So
+//! all objects that share clients are searched together. In order of cost:
+//!
+//! 1. where each read's write is known, `saturate` refutes most of what can be refuted;
+//! 2. there, an `Ordering` of the writes decides the rest;
+//! 3. elsewhere a `Search` over how far each client has come does. Both keep to the bounds.
+use super::{
+    Judgement,
+    bounds::Bounds,
+    contradiction::{Proof, contradiction},
+    facts::{self, Facts},
+    order::Time,
+    saturate::{Known, saturate},
+};
+use crate::{
+    History, Options, Why,
+    hash::FastMap,
+    history::Span,
+    model::AnyObject,
+    objects,
+    search::{pace::Pace, transitions::Transitions},
+};
+
+mod cut;
+mod layout;
+mod ordering;
+mod search;
+#[cfg(test)]
+mod tests;
+
+use layout::Layout;
+use ordering::Ordering;
+use search::{Outcome, Search};
+
+/// The judgement of a history of which no linearization is known.
+pub fn judge_not_linearizable(history: &History, facts: Option<&Facts>, bounds: &Bounds) -> Judgement {
+    judge_with(history, facts, Time::Ignored, &[], bounds)
+}
+
+/// Whether there is an order that keeps real time as well: a linearization, in which each client's operations stand in
+/// their order even if their times do not tell it. The search begins near an order that keeps time alone.
+pub(crate) fn judge_in_time(history: &History, near: &[usize], options: &Options) -> Judgement {
+    let facts = facts::of(history, Time::Kept);
+    judge_with(history, facts.as_ref(), Time::Kept, near, &Bounds::new(options))
+}
+
+fn judge_with(
+    history: &History,
+    facts: Option<&Facts>,
+    time: Time,
+    near: &[usize],
+    bounds: &Bounds,
+) -> Judgement {
+    match decide(history, facts, time, near, bounds) {
+        Decision::Order(order) => Judgement::Holds { order },
+        Decision::Unknown(why) => Judgement::Unknown(why),
+        Decision::Exhausted => {
+            let few = cut::few(history, time, bounds);
+            let and_time = if time == Time::Kept { " and in real time" } else { "" };
+            let text = match few.len() {
+                1 => "no order explains the answer of this operation".to_owned(),
+                count => format!(
+                    "no order of these {count} operations, with each client's in its own order{and_time}, explains the \
+                     answers"
+                ),
+            };
+            Judgement::violated(text, few)
+        }
+        Decision::Cycle(proof) => {
+            let facts = facts.expect("the proof is about facts");
+            contradiction(history, facts, proof, bounds, |facts| saturate(facts, bounds).err())
+        }
+    }
+}
+
+enum Decision {
+    Order(Vec<usize>),
+    Cycle(Proof),
+    Exhausted,
+    Unknown(Why),
+}
+
+fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], bounds: &Bounds) -> Decision {
+    // There are two tables: what comes before each event, and what comes after it.
+    if let Some(why) = facts.and_then(|facts| bounds.spend_table(facts.events.len(), 2 * facts.clients())) {
+        return Decision::Unknown(why);
+    }
+    let saturated = facts.map(|facts| saturate(facts, bounds)).transpose();
+    let saturated = match saturated {
+        Ok(saturated) => saturated,
+        Err(proof) => return Decision::Cycle(proof),
+    };
+    if let Some(why) = bounds.met(0, 0) {
+        return Decision::Unknown(why);
+    }
+    let known = facts.zip(saturated.as_ref()).map(|(facts, saturated)| Known { facts, saturated });
+    if let Some(known) = known.filter(|known| known.facts.unclear.is_none()) {
+        let mut ordering = Ordering::new(known);
+        return match ordering.search(bounds) {
+            Ok(Outcome::Found) => Decision::Order(ordering.order()),
+            Ok(_) => Decision::Exhausted,
+            Err(why) => Decision::Unknown(why),
+        };
+    }
+    search_positions(history, &Layout::new(history, known, time, near), bounds)
+}
+
+/// Searches without knowing which write each read saw.
+fn search_positions(history: &History, layout: &Layout<'_>, bounds: &Bounds) -> Decision {
+    let model = AnyObject::of(history);
+    let transitions =
+        |object_number: u32| Transitions::new(&model, layout.objects[object_number as usize].clone());
+    let call = |number: u32| history.packed()[number as usize].call;
+    search_parts(layout, transitions, call, bounds)
+}
+
+/// An operation of a model that is not built in.
+#[derive(Clone, Copy)]
+pub(crate) struct CustomOp {
+    pub(crate) number: u32,
+    pub(crate) span: Span,
+    /// The object, and the operation's class among those of the object.
+    pub(crate) object: u32,
+    pub(crate) class: u32,
+}
+
+/// An order of these operations that keeps real time and the order of each client, or the bound that was met.
+pub(crate) fn search_in_time<'a>(
+    operations: &[CustomOp],
+    near: &[usize],
+    objects: usize,
+    transitions: impl Fn(u32) -> Transitions<'a>,
+    options: &Options,
+) -> Result<Option<Vec<usize>>, Why> {
+    let calls = operations.iter().map(|asked| (asked.number, asked.span.call)).collect::<FastMap<_, _>>();
+    let layout = Layout::of(operations, near, objects);
+    match search_parts(&layout, transitions, |number| calls[&number], &Bounds::new(options)) {
+        Decision::Order(order) => Ok(Some(order)),
+        Decision::Unknown(why) => Err(why),
+        Decision::Exhausted | Decision::Cycle(_) => Ok(None),
+    }
+}
+
+/// Searches the parts one by one. Real time alone connects them, so that they fit together as objects do.
+fn search_parts<'a>(
+    layout: &Layout<'_>,
+    transitions: impl Fn(u32) -> Transitions<'a>,
+    call: impl Fn(u32) -> u64,
+    bounds: &Bounds,
+) -> Decision {
+    let mut orders = Vec::new();
+    let mut steps = 0;
+    for part in layout.parts() {
+        let transitions = part.objects.iter().map(|&object| transitions(object)).collect();
+        let mut search = Search::new(layout, &part, transitions);
+        let mut pace = Pace::new(0);
+        loop {
+            match search.run(pace.steps) {
+                Outcome::Found => break,
+                Outcome::Exhausted => return Decision::Exhausted,
+                Outcome::OutOfSteps => {}
+            }
+            if let Some(why) = bounds.met(steps + search.steps(), search.bytes()) {
+                return Decision::Unknown(why);
+            }
+            pace.adjust(search.bytes());
+        }
+        steps += search.steps();
+        orders.push(search.order());
+    }
+    let numbers = layout.clients.iter().flatten().map(|call| call.number + 1);
+    let all = (0..numbers.max().unwrap_or(0)).collect::<Vec<u32>>();
+    Decision::Order(objects::merged(&vec![&all[..]; orders.len()], &orders, call))
+}

@@ -1,0 +1,175 @@
+//! Clients whose next call has the time of their last answer.
+//!
+//! A client does one thing at a time. So it had its answer before it called again, even if a coarse clock gives both the
+//! same time. Of different clients equal times say nothing, and every search takes them for concurrent. To make both true,
+//! a moment at which a client is answered and calls again is *stretched* ([`moments`]): the answer comes first, then the
+//! call, and what other clients did at that moment lasts from its beginning to its end.
+//!
+//! That says all that is known if one client does so at a moment. If several do, nobody knows whose answer came before whose
+//! call, and no times say just that. But some times are right: a history is linearizable if and only if it is so for some
+//! order of these answers. So an order is looked for:
+//!
+//! 1. All of these clients are answered, and then all of them call. Where little happens at one moment, this is enough.
+//! 2. The ties are ignored. A history that has no order even then is not linearizable.
+//! 3. The search for sequential orders keeps the order of each client as it is, and is told to keep real time as well. It decides
+//!    where each value was written once, or where there are not many operations.
+//! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The answers at shared moments get
+//!    an order near it. If that is refuted, the moments that the refutation is about are ignored again, and get another order next.
+use crate::{
+    History, Options, Verdict, Violation,
+    check::check_as_timed,
+    history::{Clock, Span},
+    sessions::{Contradiction, Judgement, judge_in_time},
+};
+
+mod moments;
+
+use moments::{Moments, Plan};
+
+/// A history in which some client called when it was answered.
+pub(crate) trait Tied: Sized {
+    fn spans(&self) -> Vec<Span>;
+    /// The same history with another call and return for each operation.
+    fn retimed(&self, times: &[(u64, u64)], clock: Clock) -> Self;
+    /// Whether it is linearizable, if the times alone say which operations came before which.
+    fn check_as_timed(&self, options: &Options) -> Verdict;
+    /// Whether some order of all operations keeps each client's order and real time. `near` is an order that may be close to it.
+    fn check_in_turn(&self, near: &[usize], options: &Options) -> Verdict;
+}
+
+/// Is this history linearizable?
+pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Verdict {
+    let attempt = Attempt { history, moments: Moments::new(history.spans()), options };
+    let all = |plan: Plan| attempt.planned(&vec![plan; attempt.moments.len()]);
+    // If this is `None`, the times are so large that there is no room for longer moments.
+    let Some(in_step) = all(Plan::InStep) else { return history.check_in_turn(&[], options) };
+    if !attempt.moments.is_any_shared() {
+        return in_step.check_as_timed(options);
+    }
+    if let found @ Verdict::Linearizable { .. } = attempt.quickly(&in_step) {
+        return found;
+    }
+    drop(in_step);
+    let Some(ignored) = all(Plan::Ignored) else { return history.check_in_turn(&[], options) };
+    let order = match ignored.check_as_timed(options) {
+        Verdict::Linearizable { order } => order,
+        decided => return decided,
+    };
+    if attempt.moments.exchanged(&moments::places(&order, attempt.moments.operations())).is_empty() {
+        return Verdict::Linearizable { order };
+    }
+    match history.check_in_turn(&order, &attempt.within(STEPS, MEMORY)) {
+        Verdict::Unknown { .. } => {}
+        decided => return decided,
+    }
+    let found = attempt.repair(order.clone());
+    found.unwrap_or_else(|| history.check_in_turn(&order, options))
+}
+
+/// The bounds of attempts that may lead nowhere.
+const STEPS: u64 = 300_000;
+const MEMORY: usize = 256_000_000;
+/// The most plans that are tried.
+const PLANS: usize = 2_000;
+
+struct Attempt<'a, H> {
+    history: &'a H,
+    moments: Moments,
+    options: &'a Options,
+}
+
+impl<H: Tied> Attempt<'_, H> {
+    fn planned(&self, plans: &[Plan]) -> Option<H> {
+        let (times, clock) = self.moments.stretched(plans)?;
+        Some(self.history.retimed(&times, clock))
+    }
+
+    fn within(&self, steps: u64, memory: usize) -> Options {
+        let Options { steps: most_steps, memory: most_memory, .. } = *self.options;
+        let steps = most_steps.unwrap_or(u64::MAX).min(steps);
+        self.options.clone().steps(steps).memory(most_memory.unwrap_or(usize::MAX).min(memory))
+    }
+
+    fn quickly(&self, planned: &H) -> Verdict {
+        planned.check_as_timed(&self.within(STEPS, MEMORY).explain(false))
+    }
+
+    /// Looks for an order of the answers at shared moments, near an order of all operations that ignores the ties there. None if
+    /// that leads nowhere.
+    fn repair(&self, mut order: Vec<usize>) -> Option<Verdict> {
+        let mut plans = vec![Plan::Ignored; self.moments.len()];
+        let mut attempts = vec![0; self.moments.len()];
+        let mut left = PLANS;
+        loop {
+            let places = moments::places(&order, self.moments.operations());
+            let exchanged = self.moments.exchanged(&places);
+            if exchanged.is_empty() {
+                return Some(Verdict::Linearizable { order });
+            }
+            exchanged.iter().for_each(|&moment| attempts[moment] += 1);
+            for (moment, plan) in plans.iter_mut().enumerate().filter(|(_, plan)| **plan == Plan::Ignored) {
+                *plan = self.moments.near(moment, &places, attempts[moment]);
+            }
+            // The latest moment that a refutation is about is ignored again; if that does not help, the two before it, and so on.
+            let mut ignored = 1;
+            order = loop {
+                left = left.checked_sub(1)?;
+                let history = self.planned(&plans)?;
+                let violation = match self.quickly(&history) {
+                    Verdict::Linearizable { order } => break order,
+                    Verdict::NotLinearizable(violation) => violation,
+                    _ => return None,
+                };
+                let mut about = self.moments.shared_by(&violation.counterexample);
+                about.retain(|&moment| plans[moment] != Plan::Ignored);
+                if about.is_empty() {
+                    // The refutation does not depend on any plan, so no other plan can avoid it.
+                    return Some(history.check_as_timed(self.options));
+                }
+                about.iter().rev().take(ignored).for_each(|&moment| plans[moment] = Plan::Ignored);
+                ignored *= 2;
+            }
+        }
+    }
+}
+
+impl Tied for History {
+    fn spans(&self) -> Vec<Span> {
+        let span = |number: usize| {
+            let operation = &self.packed()[number];
+            Span { client: operation.client.into(), call: operation.call, returned: operation.returned }
+        };
+        (0..self.len()).map(span).collect()
+    }
+
+    fn retimed(&self, times: &[(u64, u64)], clock: Clock) -> Self {
+        self.with_times(times, clock)
+    }
+
+    fn check_as_timed(&self, options: &Options) -> Verdict {
+        check_as_timed(self, options)
+    }
+
+    fn check_in_turn(&self, near: &[usize], options: &Options) -> Verdict {
+        match judge_in_time(self, near, options) {
+            Judgement::Holds { order } => Verdict::Linearizable { order },
+            Judgement::Violated(contradiction) => {
+                Verdict::NotLinearizable(Box::new(violation(self, *contradiction)))
+            }
+            Judgement::Unknown(why) => Verdict::Unknown { why, prefix: Vec::new() },
+            Judgement::NotApplicable(why) => unreachable!("a history has such an order, or none: {why}"),
+        }
+    }
+}
+
+fn violation(history: &History, Contradiction { reason, operations }: Contradiction) -> Violation {
+    let end = |&&number: &&usize| {
+        let operation = &history.packed()[number];
+        (!operation.is_open(), operation.returned, number)
+    };
+    let stuck = *operations.iter().max_by_key(end).expect("nothing at all is linearizable");
+    let key = |&number: &usize| history.operation(number).key;
+    let is_of_one_key = operations.iter().all(|number| key(number) == key(&stuck));
+    let key = key(&stuck).filter(|_| is_of_one_key);
+    Violation::new(stuck, key, reason, operations)
+}

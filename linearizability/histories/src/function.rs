@@ -1,0 +1,400 @@
+//! The table of operations: their names, their arguments, and what they may answer.
+//!
+//! Formats, the packed form and the guess of the type all read this table, so that a new operation is one entry
+//! here, one in [`Op`](crate::Op) and one in its model.
+use crate::{DataType, Op, Output, Value, data_type::DataTypes};
+
+/// What an operation is, without its arguments.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
+#[repr(u8)]
+pub enum Function {
+    Read,
+    Write,
+    Cas,
+    Get,
+    Put,
+    Append,
+    Delete,
+    Enq,
+    Deq,
+    Push,
+    Pop,
+    Add,
+    Remove,
+    Contains,
+    Insert,
+    DeleteMin,
+    Inc,
+    /// A name for an increment by less than nothing: it becomes an [`Op::Inc`].
+    Dec,
+    FetchAdd,
+    Transfer,
+    Acquire,
+    Release,
+}
+
+use Function::*;
+
+/// Whether two names differ only in their case, and in what stands between their words.
+fn is_same(one: &str, other: &str) -> bool {
+    fn letters(name: &str) -> impl Iterator<Item = u8> {
+        name.bytes().filter(|byte| !b"-_ ".contains(byte)).map(|byte| byte.to_ascii_lowercase())
+    }
+    letters(one).eq(letters(other))
+}
+
+/// What files call operations besides their names here. Only names with one meaning belong here: `insert` and `update` have several.
+const SYNONYMS: [(&str, Function); 29] = [
+    // Stores have it with a key, registers without; a write may have either.
+    ("set", Write),
+    ("del", Delete),
+    ("compare-and-set", Cas),
+    ("compare-and-swap", Cas),
+    ("compare-and-exchange", Cas),
+    ("compare-exchange", Cas),
+    ("check-and-set", Cas),
+    ("enqueue", Enq),
+    ("dequeue", Deq),
+    // A drain dequeues until nothing is left.
+    ("drain", Deq),
+    // Maelstrom's broadcast is a set that is told of its elements.
+    ("broadcast", Add),
+    ("increment", Inc),
+    ("incr", Inc),
+    ("incr-by", Inc),
+    ("increment-and-get", Inc),
+    ("add-and-get", Inc),
+    ("decrement", Dec),
+    ("decr", Dec),
+    ("decr-by", Dec),
+    ("decrement-and-get", Dec),
+    ("fetch-and-add", FetchAdd),
+    ("get-and-add", FetchAdd),
+    ("get-and-increment", FetchAdd),
+    ("fetch-and-increment", FetchAdd),
+    ("extract-min", DeleteMin),
+    ("lock", Acquire),
+    ("try-lock", Acquire),
+    ("try-acquire", Acquire),
+    ("unlock", Release),
+];
+
+/// The kind of an argument.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    Scalar,
+    Number,
+    /// A natural number below 2^31.
+    Natural,
+}
+
+/// What an operation may answer.
+enum Answers {
+    Nothing,
+    Bool,
+    /// The same, or nothing, where all that is known is that it took place.
+    Done,
+    /// The same, or what a counter was afterwards.
+    DoneOrSum,
+    Value,
+    Object,
+    /// Whether a lock was got, or the fence that came with it.
+    Fence,
+    /// What the counter was afterwards, or before, or nothing.
+    Sum,
+}
+
+impl Function {
+    #[rustfmt::skip]
+    pub const ALL: [Function; 22] = [
+        Read, Write, Cas, Get, Put, Append, Delete, Enq, Deq, Push, Pop, Add, Remove, Contains, Insert, DeleteMin,
+        Inc, Dec, FetchAdd, Transfer, Acquire, Release,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Read => "read",
+            Write => "write",
+            Cas => "cas",
+            Get => "get",
+            Put => "put",
+            Append => "append",
+            Delete => "delete",
+            Enq => "enq",
+            Deq => "deq",
+            Push => "push",
+            Pop => "pop",
+            Add => "add",
+            Remove => "remove",
+            Contains => "contains",
+            Insert => "insert",
+            DeleteMin => "delete-min",
+            Inc => "inc",
+            Dec => "dec",
+            FetchAdd => "fetch-add",
+            Transfer => "transfer",
+            Acquire => "acquire",
+            Release => "release",
+        }
+    }
+
+    /// The operation that a file calls so: by its name here or by another usual one, in any case, with its words joined in any way.
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        let own = Self::ALL.into_iter().find(|function| is_same(function.name(), name));
+        own.or_else(|| {
+            SYNONYMS.iter().find(|(synonym, _)| is_same(synonym, name)).map(|&(_, function)| function)
+        })
+    }
+
+    /// The names and kinds of its arguments, in the order of [`Op::arguments`].
+    pub fn arguments(self) -> &'static [(&'static str, Kind)] {
+        match self {
+            Read | Get | Delete | Deq | Pop | DeleteMin => &[],
+            Write | Put | Append | Enq | Push | Add | Remove | Contains | Insert => {
+                &[("value", Kind::Scalar)]
+            }
+            Cas => &[("from", Kind::Scalar), ("to", Kind::Scalar)],
+            Inc | Dec | FetchAdd => &[("amount", Kind::Number)],
+            Transfer => &[("from", Kind::Natural), ("to", Kind::Natural), ("amount", Kind::Natural)],
+            Acquire | Release => &[("owner", Kind::Scalar)],
+        }
+    }
+
+    /// Whether it makes no sense without a key.
+    pub(crate) fn needs_key(self) -> bool {
+        matches!(self, Get | Put | Delete)
+    }
+
+    /// Never changes anything, whatever it answers.
+    #[inline]
+    pub fn is_read(self) -> bool {
+        matches!(self, Read | Get | Contains)
+    }
+
+    /// Whether it answers with what was there: a value, or all of them.
+    pub fn finds_values(self) -> bool {
+        matches!(self, Read | Get | Deq | Pop | DeleteMin)
+    }
+
+    /// Whether it adds to a number, by 1 unless an amount is given.
+    #[inline]
+    pub fn counts(self) -> bool {
+        matches!(self, Inc | Dec | FetchAdd)
+    }
+
+    fn answers(self) -> Answers {
+        match self {
+            Read => Answers::Object,
+            Get | Deq | Pop | DeleteMin => Answers::Value,
+            Write | Put | Append | Delete | Enq | Push | Insert => Answers::Nothing,
+            Inc | Dec | FetchAdd => Answers::Sum,
+            Cas | Contains | Release => Answers::Bool,
+            Add => Answers::DoneOrSum,
+            Remove | Transfer => Answers::Done,
+            Acquire => Answers::Fence,
+        }
+    }
+
+    /// Whether it may answer this; `Err` says what would be right.
+    pub fn admits(self, output: &Output) -> Result<(), &'static str> {
+        let (is_right, expected) = match self.answers() {
+            Answers::Nothing => (*output == Output::Null, "null"),
+            Answers::Bool => (matches!(output, Output::Bool(_)), "true or false"),
+            Answers::Done => (
+                matches!(output, Output::Null | Output::Bool(_)),
+                "true or false, or null when all that is known is that it took place",
+            ),
+            Answers::DoneOrSum => (
+                matches!(output, Output::Null | Output::Bool(_) | Output::Value(Value::Number(_))),
+                "true or false, or of a counter the sum, or null when all that is known is that it took place",
+            ),
+            Answers::Fence => (
+                matches!(output, Output::Bool(_) | Output::Value(Value::Number(_))),
+                "true or false, or the fence, a whole number",
+            ),
+            Answers::Sum => (
+                matches!(output, Output::Null | Output::Value(Value::Number(_))),
+                if self == FetchAdd {
+                    "the number that was there before, or null when all that is known is that it took place"
+                } else {
+                    "the number that is there then, or null when all that is known is that it took place"
+                },
+            ),
+            Answers::Value => (
+                matches!(output, Output::Null | Output::Value(_)),
+                "the value that was found, or null when there is none",
+            ),
+            Answers::Object => (
+                !matches!(output, Output::Bool(_)),
+                "the value read, null when there is none, or the array of all values",
+            ),
+        };
+        if is_right { Ok(()) } else { Err(expected) }
+    }
+
+    /// The types that have it, and could give this answer.
+    pub fn types(self, output: Option<&Output>) -> DataTypes {
+        use DataType::*;
+        match self {
+            Read => match output {
+                None => DataTypes::of(&[Register, CasRegister, KeyValue, Set, Counter, Bank, AppendLog]),
+                Some(Output::Value(Value::Number(_))) => {
+                    DataTypes::of(&[Register, CasRegister, KeyValue, Counter])
+                }
+                Some(Output::Array(values)) if values.iter().all(|v| matches!(v, Value::Number(_))) => {
+                    DataTypes::of(&[Set, Bank, AppendLog])
+                }
+                Some(Output::Array(_)) => DataTypes::of(&[Set, AppendLog]),
+                Some(_) => DataTypes::of(&[Register, CasRegister, KeyValue]),
+            },
+            Write => DataTypes::of(&[Register, CasRegister, KeyValue]),
+            Cas => DataTypes::of(&[CasRegister, KeyValue]),
+            Get | Put | Delete => DataTypes::of(&[KeyValue]),
+            Append => DataTypes::of(&[KeyValue, AppendLog]),
+            Enq | Deq => DataTypes::of(&[Queue]),
+            Push | Pop => DataTypes::of(&[Stack]),
+            Add => match output {
+                Some(Output::Bool(_)) => DataTypes::of(&[Set]),
+                // Some sets answer with how many elements are new.
+                Some(Output::Value(number)) if !matches!(number, Value::Number(0 | 1)) => {
+                    DataTypes::of(&[Counter])
+                }
+                _ => DataTypes::of(&[Set, Counter]),
+            },
+            Remove | Contains => DataTypes::of(&[Set]),
+            Insert | DeleteMin => DataTypes::of(&[PriorityQueue]),
+            // Stores count, too, and keep the sum under a key.
+            Inc | Dec | FetchAdd => DataTypes::of(&[KeyValue, Counter]),
+            Transfer => DataTypes::of(&[Bank]),
+            Acquire => match output {
+                Some(Output::Value(_)) => DataTypes::of(&[FencedLock]),
+                _ => DataTypes::of(&[Lock, ReentrantLock, FencedLock]),
+            },
+            Release => DataTypes::of(&[Lock, ReentrantLock, FencedLock]),
+        }
+    }
+}
+
+/// As many arguments as any operation has.
+pub(crate) type Arguments = [Option<Value>; 3];
+
+impl Op {
+    #[doc(hidden)]
+    pub fn function(&self) -> Function {
+        match self {
+            Op::Read => Read,
+            Op::Write(_) => Write,
+            Op::Cas { .. } => Cas,
+            Op::Get => Get,
+            Op::Put(_) => Put,
+            Op::Append(_) => Append,
+            Op::Delete => Delete,
+            Op::Enq(_) => Enq,
+            Op::Deq => Deq,
+            Op::Push(_) => Push,
+            Op::Pop => Pop,
+            Op::Add(_) => Add,
+            Op::Remove(_) => Remove,
+            Op::Contains(_) => Contains,
+            Op::Insert(_) => Insert,
+            Op::DeleteMin => DeleteMin,
+            Op::Inc(_) => Inc,
+            Op::FetchAdd(_) => FetchAdd,
+            Op::Transfer { .. } => Transfer,
+            Op::Acquire { .. } => Acquire,
+            Op::Release { .. } => Release,
+        }
+    }
+
+    /// The types that have it, and could give this answer.
+    #[doc(hidden)]
+    pub fn types(&self, output: Option<&Output>) -> DataTypes {
+        match self {
+            // A counter adds up numbers.
+            Op::Add(Value::Text(_)) => DataTypes::of(&[DataType::Set]),
+            _ => self.function().types(output),
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn arguments(&self) -> Arguments {
+        match self {
+            Op::Read | Op::Get | Op::Delete | Op::Deq | Op::Pop | Op::DeleteMin => [None, None, None],
+            Op::Write(value)
+            | Op::Put(value)
+            | Op::Append(value)
+            | Op::Enq(value)
+            | Op::Push(value)
+            | Op::Add(value)
+            | Op::Remove(value)
+            | Op::Contains(value)
+            | Op::Insert(value) => [Some(value.clone()), None, None],
+            Op::Acquire { owner } | Op::Release { owner } => [Some(owner.clone()), None, None],
+            Op::Cas { from, to } => [Some(from.clone()), Some(to.clone()), None],
+            Op::Inc(amount) | Op::FetchAdd(amount) => [Some((*amount).into()), None, None],
+            Op::Transfer { from, to, amount } => {
+                [Some((*from).into()), Some((*to).into()), Some((*amount).into())]
+            }
+        }
+    }
+
+    /// The operation from its function and arguments of the right kinds; `None` if one is missing.
+    #[doc(hidden)]
+    pub fn new(function: Function, [first, second, third]: Arguments) -> Option<Op> {
+        let natural = |value: Option<Value>| match value? {
+            Value::Number(number) => u32::try_from(number).ok(),
+            Value::Text(_) => None,
+        };
+        Some(match function {
+            Read => Op::Read,
+            Write => Op::Write(first?),
+            Cas => Op::Cas { from: first?, to: second? },
+            Get => Op::Get,
+            Put => Op::Put(first?),
+            Append => Op::Append(first?),
+            Delete => Op::Delete,
+            Enq => Op::Enq(first?),
+            Deq => Op::Deq,
+            Push => Op::Push(first?),
+            Pop => Op::Pop,
+            Add => Op::Add(first?),
+            Remove => Op::Remove(first?),
+            Contains => Op::Contains(first?),
+            Insert => Op::Insert(first?),
+            DeleteMin => Op::DeleteMin,
+            Inc | Dec | FetchAdd => match (function, first?) {
+                (Dec, Value::Number(amount)) => Op::Inc(amount.wrapping_neg()),
+                (FetchAdd, Value::Number(amount)) => Op::FetchAdd(amount),
+                (_, Value::Number(amount)) => Op::Inc(amount),
+                (_, Value::Text(_)) => return None,
+            },
+            Transfer => Op::Transfer { from: natural(first)?, to: natural(second)?, amount: natural(third)? },
+            Acquire => Op::Acquire { owner: first? },
+            Release => Op::Release { owner: first? },
+        })
+    }
+}
+
+impl Kind {
+    pub(crate) fn admits(self, value: &Value) -> bool {
+        match self {
+            Kind::Scalar => true,
+            Kind::Number => matches!(value, Value::Number(_)),
+            Kind::Natural => matches!(value, Value::Number(0..0x8000_0000)),
+        }
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Kind::Scalar => "a number or a string",
+            Kind::Number => "a whole number",
+            Kind::Natural => "a natural number below 2^31",
+        }
+    }
+}
+
+/// All names, for a message.
+pub(crate) fn names() -> String {
+    let (own, synonyms) = (Function::ALL.map(Function::name), SYNONYMS.map(|(name, _)| name));
+    format!("{}, and also {}, in upper or lower case", own.join(", "), synonyms.join(", "))
+}

@@ -1,0 +1,360 @@
+//! A history: who called what, when, and what came back.
+//!
+//! Operations keep the order in which they were given; that place is their number everywhere in this crate.
+//! They are packed into 56 bytes each, values as symbols, so that a million of them are no burden.
+use std::sync::Arc;
+
+use crate::{
+    DataType, HistoryError, Op, Operation, Output, Return, Value,
+    function::Function,
+    symbol::{Interner, Symbol},
+};
+
+mod answers;
+mod bank;
+mod builder;
+mod clock;
+mod stretched;
+mod words;
+
+pub(crate) use answers::Failed;
+pub use builder::HistoryBuilder;
+pub use stretched::{Clock, Span};
+use words::Names;
+
+/// A history that is well formed: every return comes after its call, and no client has two operations open.
+#[derive(Clone, Debug)]
+pub struct History {
+    data_type: DataType,
+    /// What an object holds at first, if that is not the type's usual.
+    initial: Option<Value>,
+    start: Start,
+    /// How many accounts a bank has.
+    accounts: usize,
+    /// Of a set: whether anybody reads all of it, so that its elements cannot be judged one by one.
+    is_read_whole: bool,
+    /// Shared by all parts of a history.
+    interner: Arc<Interner>,
+    clients: Vec<u64>,
+    operations: Vec<Packed>,
+    /// Whether a client called when it was answered.
+    has_ties: bool,
+    /// Converts times back to those that were given, if this history has others.
+    clock: Option<Arc<Clock>>,
+    names: Arc<Names>,
+    /// How many lines of the file were no operations.
+    left_out: usize,
+    /// What would have been written, but failed.
+    failed: Arc<Vec<Failed>>,
+    /// How doubtful answers of the file were understood.
+    remarks: Arc<[String]>,
+}
+
+/// What objects hold at first, besides `initial`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Start {
+    /// What the type usually has, or `initial`.
+    #[default]
+    Usual,
+    /// Whatever explains the answers.
+    Open,
+    /// The balance of each account of a bank.
+    Balances(Arc<[i64]>),
+}
+
+/// An operation in symbols.
+#[derive(Clone, Copy, Debug)]
+pub struct Packed {
+    pub call: u64,
+    /// `u64::MAX` when it never returned.
+    pub returned: u64,
+    pub client: u32,
+    pub key: Symbol,
+    pub line: u32,
+    pub class: Class,
+}
+
+/// All that a model sees of an operation. Operations of one class are interchangeable.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
+pub struct Class {
+    pub function: Function,
+    pub arguments: [Symbol; 3],
+    pub answer: Answer,
+}
+
+/// An output in symbols.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
+pub enum Answer {
+    /// No answer was ever seen.
+    Open,
+    Bool(bool),
+    /// `Symbol::NONE` for null.
+    Value(Symbol),
+    /// A node of the trie of arrays.
+    Array(u32),
+}
+
+impl History {
+    /// A history from operations in memory.
+    ///
+    /// ```
+    /// use synod_linearizability_histories::{History, Op, Operation, Output};
+    ///
+    /// let history = History::new([
+    ///     Operation::called(1, 0, Op::Put(7.into())).on("x").returned(10, Output::Null),
+    ///     Operation::called(2, 5, Op::Get).on("x").returned(6, Output::Value(7.into())),
+    /// ])?;
+    /// assert_eq!(history.len(), 2);
+    /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
+    /// ```
+    pub fn new(operations: impl IntoIterator<Item = Operation>) -> Result<Self, HistoryError> {
+        let mut builder = HistoryBuilder::default();
+        for operation in operations {
+            builder.push(operation)?;
+        }
+        builder.finish()
+    }
+
+    /// How many operations it has.
+    #[inline]
+    pub fn len(&self) -> usize {
+        self.operations.len()
+    }
+
+    /// Whether it has none.
+    pub fn is_empty(&self) -> bool {
+        self.operations.is_empty()
+    }
+
+    /// Operation `number`, counted from 0 in the order in which they were given.
+    pub fn operation(&self, number: usize) -> Operation {
+        let packed = &self.operations[number];
+        let class = packed.class;
+        let arguments = class.arguments.map(|symbol| self.interner.value(symbol));
+        let op = Op::new(class.function, arguments).expect("packed with all its arguments");
+        let output = match class.answer {
+            Answer::Open => None,
+            Answer::Bool(answer) => Some(Output::Bool(answer)),
+            Answer::Value(symbol) => Some(Output::from(self.interner.value(symbol))),
+            Answer::Array(node) => Some(Output::Array(self.interner.array_values(node))),
+        };
+        let given = |time: u64| self.clock.as_ref().map_or(time, |clock| clock.original(time));
+        Operation {
+            client: self.clients[packed.client as usize],
+            key: self.interner.value(packed.key),
+            op,
+            call: given(packed.call),
+            returned: output.map(|output| Return { at: given(packed.returned), output }),
+        }
+    }
+
+    /// All operations, in the order in which they were given.
+    pub fn operations(&self) -> impl ExactSizeIterator<Item = Operation> + '_ {
+        (0..self.len()).map(|number| self.operation(number))
+    }
+
+    /// The line of the file that operation `number` was read from, or `number + 1`.
+    pub fn line(&self, number: usize) -> usize {
+        self.operations[number].line as usize
+    }
+
+    /// How many lines of its file were left out because they have nothing of an operation: those of a log, say.
+    pub fn lines_left_out(&self) -> usize {
+        self.left_out
+    }
+
+    /// What its objects are.
+    #[inline]
+    pub fn data_type(&self) -> DataType {
+        self.data_type
+    }
+
+    /// These operations alone, in this order. They keep their lines.
+    pub fn restricted_to(&self, numbers: &[usize]) -> History {
+        let operations = numbers.iter().map(|&number| self.operations[number]).collect();
+        History {
+            operations,
+            initial: self.initial.clone(),
+            start: self.start.clone(),
+            clients: self.clients.clone(),
+            interner: self.interner.clone(),
+            clock: self.clock.clone(),
+            names: self.names.clone(),
+            failed: self.failed.clone(),
+            remarks: self.remarks.clone(),
+            ..*self
+        }
+    }
+
+    /// The same history where these operations were not answered yet.
+    #[doc(hidden)]
+    pub fn with_open(mut self, is_open: impl Fn(usize, &Packed) -> bool) -> History {
+        for (place, operation) in self.operations.iter_mut().enumerate() {
+            if is_open(place, operation) {
+                (operation.returned, operation.class.answer) = (u64::MAX, Answer::Open);
+            }
+        }
+        self
+    }
+
+    /// The same history of a set, where each read of the whole set asks only whether it contains this element.
+    #[doc(hidden)]
+    pub fn asking_for(mut self, element: Symbol) -> History {
+        for Packed { class, .. } in &mut self.operations {
+            if let Answer::Array(node) = class.answer {
+                class.answer = Answer::Bool(self.interner.arrays().symbols(node).contains(&element));
+                (class.function, class.arguments[0]) = (Function::Contains, element);
+            }
+        }
+        History { is_read_whole: false, ..self }
+    }
+
+    /// What an operation is on: a key, and of a set that nobody reads as a whole, one element.
+    #[doc(hidden)]
+    #[inline]
+    pub fn object(&self, number: usize) -> (Symbol, Symbol) {
+        let Packed { key, class, .. } = self.operations[number];
+        (key, if self.is_split_by_element() { class.arguments[0] } else { Symbol::NONE })
+    }
+
+    /// The same history of objects that hold this value at first; see [`HistoryBuilder::initial`].
+    pub fn starting_with(&self, initial: impl Into<Value>) -> Result<History, HistoryError> {
+        let mut builder = HistoryBuilder::of(self).initial(initial.into());
+        builder.history.start = Start::Usual;
+        builder.finish()
+    }
+
+    /// Whether a client called when it was answered.
+    #[doc(hidden)]
+    pub fn has_ties(&self) -> bool {
+        self.has_ties
+    }
+
+    /// The history on another clock: with another call and return for each operation.
+    #[doc(hidden)]
+    pub fn with_times(&self, times: &[(u64, u64)], clock: Clock) -> History {
+        let mut history = self.clone();
+        for (operation, times) in history.operations.iter_mut().zip(times) {
+            (operation.call, operation.returned) = *times;
+        }
+        (history.has_ties, history.clock) = (false, Some(Arc::new(clock)));
+        history
+    }
+
+    #[doc(hidden)]
+    pub fn start(&self) -> &Start {
+        &self.start
+    }
+
+    /// How many accounts a bank has.
+    #[doc(hidden)]
+    pub fn accounts(&self) -> usize {
+        self.accounts
+    }
+
+    /// Whether each element of a set is an object of its own, since no operation looks at two of them.
+    #[doc(hidden)]
+    #[inline]
+    pub fn is_split_by_element(&self) -> bool {
+        self.data_type == DataType::Set && !self.is_read_whole
+    }
+
+    /// Whether somebody reads a set as a whole.
+    #[doc(hidden)]
+    pub fn is_read_whole(&self) -> bool {
+        self.is_read_whole
+    }
+
+    /// Whether objects hold something that nobody knows, and nobody changes.
+    #[doc(hidden)]
+    pub fn is_constant(&self) -> bool {
+        self.start == Start::Open && self.data_type != DataType::Bank
+    }
+
+    /// What a register or a key holds at first.
+    #[doc(hidden)]
+    pub fn initial_symbol(&self) -> Symbol {
+        let known = |initial: &Value| self.interner.known(initial).unwrap_or(Symbol::UNSEEN);
+        self.initial.as_ref().map_or(Symbol::NONE, known)
+    }
+
+    /// What a register or a key holds at first, if anything.
+    pub fn initial(&self) -> Option<&Value> {
+        self.initial.as_ref()
+    }
+
+    /// How many clients it has.
+    #[doc(hidden)]
+    pub fn clients(&self) -> usize {
+        self.clients.len()
+    }
+
+    #[doc(hidden)]
+    #[inline]
+    pub fn packed(&self) -> &[Packed] {
+        &self.operations
+    }
+
+    #[doc(hidden)]
+    #[inline]
+    pub fn interner(&self) -> &Interner {
+        &self.interner
+    }
+}
+
+/// The value that an operation with these arguments puts into its object, if it takes place.
+#[inline]
+pub fn put(function: Function, arguments: [Symbol; 3]) -> Option<Symbol> {
+    use Function::{Add, Append, Cas, Enq, Insert, Push, Put, Write};
+    match function {
+        Write | Put | Append | Enq | Push | Insert | Add => Some(arguments[0]),
+        Cas => Some(arguments[1]),
+        _ => None,
+    }
+}
+
+impl Class {
+    /// The value that it puts into its object, unless it did not do what was asked.
+    #[inline]
+    pub fn put(self) -> Option<Symbol> {
+        put(self.function, self.arguments).filter(|_| self.answer != Answer::Bool(false))
+    }
+
+    /// Whether it changed nothing: it reads, did not do what was asked, or found nothing to take.
+    #[inline]
+    pub fn only_reads(self) -> bool {
+        match self.function {
+            Function::Deq | Function::Pop | Function::DeleteMin => self.answer == Answer::Value(Symbol::NONE),
+            function => function.is_read() || self.answer == Answer::Bool(false),
+        }
+    }
+}
+
+impl Packed {
+    #[inline]
+    pub fn is_open(&self) -> bool {
+        self.class.answer == Answer::Open
+    }
+}
+
+/// No operations, of a register.
+impl Default for History {
+    fn default() -> Self {
+        History {
+            data_type: DataType::Register,
+            initial: None,
+            start: Start::Usual,
+            accounts: 0,
+            is_read_whole: false,
+            interner: Arc::default(),
+            clients: Vec::new(),
+            operations: Vec::new(),
+            has_ties: false,
+            clock: None,
+            names: Arc::default(),
+            left_out: 0,
+            failed: Arc::default(),
+            remarks: Arc::default(),
+        }
+    }
+}

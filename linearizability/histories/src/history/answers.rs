@@ -1,0 +1,176 @@
+//! Answers of a file whose values nobody wrote in that spelling, and values that were not written because their operation failed.
+use std::sync::Arc;
+
+use super::{Answer, HistoryBuilder, Packed, put};
+use crate::{
+    DataType, History, Op, Value,
+    format::answers::{self, Meant, meant},
+    function::Function,
+    hash::{FastMap, FastSet},
+    symbol::{Interner, Symbol},
+};
+
+/// An operation that would have put a value into an object, but did not take place.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Failed {
+    key: Symbol,
+    value: Symbol,
+    line: u32,
+}
+
+impl History {
+    /// The line of an operation that would have put this value into the object with this key, but failed.
+    #[doc(hidden)]
+    pub fn failed_write(&self, key: Symbol, value: Symbol) -> Option<usize> {
+        let found = self.failed.iter().find(|failed| failed.key == key && failed.value == value);
+        found.map(|failed| failed.line as usize)
+    }
+
+    /// How answers were understood that nobody can have written as they stand in the file: that `(nil)` is no value, say.
+    pub fn remarks_on_answers(&self) -> &[String] {
+        &self.remarks
+    }
+}
+
+impl HistoryBuilder {
+    /// An operation that did not take place. It still says what kind of object this is, unless that is in doubt.
+    pub(crate) fn fail(&mut self, line: usize, key: Option<&Value>, op: &Op) {
+        let types = self.types.intersection(op.types(None));
+        if !types.is_empty() {
+            self.types = types;
+        }
+        let interner = Arc::make_mut(&mut self.history.interner);
+        let mut symbol = |value: Option<&Value>| value.map_or(Symbol::NONE, |value| interner.symbol(value));
+        let arguments = op.arguments();
+        let arguments = [0, 1, 2].map(|place| symbol(arguments[place].as_ref()));
+        if let Some(value) = put(op.function(), arguments) {
+            let failed = Failed { key: symbol(key), value, line: line as u32 };
+            Arc::make_mut(&mut self.history.failed).push(failed);
+        }
+    }
+
+    /// Replaces answers that nobody can have written as they stand in the file by what they mean.
+    pub(super) fn understand_answers(&mut self) {
+        let interner = &self.history.interner;
+        if !self.is_from_file || !interner.texts().any(answers::is_doubtful) {
+            return;
+        }
+        let functions = || self.history.operations.iter().map(|operation| operation.class.function);
+        let kind = match self.history.data_type {
+            DataType::Counter | DataType::Bank => Kind::Numbers,
+            _ if functions().any(Function::counts) => Kind::Numbers,
+            DataType::KeyValue if functions().any(|function| function == Function::Append) => Kind::Texts,
+            _ => Kind::Any,
+        };
+        let written = self
+            .history
+            .operations
+            .iter()
+            .filter_map(|operation| Some((operation.key, operation.class.put()?)));
+        let failed = self.history.failed.iter().map(|failed| (failed.key, failed.value));
+        let put = written.chain(failed).collect::<FastSet<(Symbol, Symbol)>>();
+        let initial = self.history.initial.as_ref().and_then(|initial| interner.known(initial));
+        // Where an absent key is read as the empty text, a word for nothing means that.
+        let absent = self.absent.as_ref().filter(|absent| self.history.initial.as_ref() == Some(absent));
+        let nothing = absent.and(initial).unwrap_or(Symbol::NONE);
+        let known = FastMap::default();
+        let mut answers = Answers { put, initial, nothing, kind, known, remarks: Vec::new() };
+        let interner = Arc::make_mut(&mut self.history.interner);
+        for operation in &mut self.history.operations {
+            if operation.class.function.finds_values() {
+                answers.understand(interner, operation);
+            }
+        }
+        self.history.remarks = answers.remarks.into();
+    }
+}
+
+/// What objects hold.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Kind {
+    Any,
+    /// Sums, which nobody wrote.
+    Numbers,
+    /// Texts that several operations wrote together.
+    Texts,
+}
+
+/// What is known of the values that were found.
+struct Answers {
+    /// What somebody put into each object.
+    put: FastSet<(Symbol, Symbol)>,
+    /// What was there at first.
+    initial: Option<Symbol>,
+    /// What is found where nothing is.
+    nothing: Symbol,
+    kind: Kind,
+    /// What was meant by values that nobody put into their objects.
+    known: FastMap<(Symbol, Symbol), Symbol>,
+    remarks: Vec<String>,
+}
+
+impl Answers {
+    fn understand(&mut self, interner: &mut Interner, operation: &mut Packed) {
+        let Packed { key, line, .. } = *operation;
+        match operation.class.answer {
+            Answer::Value(found) if found != Symbol::NONE => {
+                operation.class.answer = Answer::Value(self.meant(interner, (key, found), line, true));
+            }
+            Answer::Array(node) => {
+                let found = interner.arrays().symbols(node);
+                // No element of a list is nothing.
+                let meant = found.iter().map(|&found| self.meant(interner, (key, found), line, false));
+                let meant = meant.collect::<Vec<_>>();
+                if meant != found {
+                    operation.class.answer = Answer::Array(interner.array_of(&meant));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn meant(
+        &mut self,
+        interner: &mut Interner,
+        (key, found): (Symbol, Symbol),
+        line: u32,
+        may_be_nothing: bool,
+    ) -> Symbol {
+        if self.is_put(key, found) {
+            return found;
+        }
+        if let Some(&known) = self.known.get(&(key, found)) {
+            return known;
+        }
+        let value = interner.value(found).expect("it is a value");
+        let is_put = |value: &Value| {
+            let is_known = interner.known(value).is_some_and(|symbol| self.is_put(key, symbol));
+            is_known && self.kind != Kind::Texts
+        };
+        let kind = |value: &Value| if matches!(value, Value::Number(_)) { "number" } else { "text" };
+        let (symbol, said) = match meant(&value, self.kind == Kind::Numbers, is_put) {
+            Some(Meant::Nothing) if may_be_nothing => {
+                let is_usual = matches!(&value, Value::Text(text) if answers::is_usual(text));
+                (self.nothing, (!is_usual).then(|| "no value".to_owned()))
+            }
+            None | Some(Meant::Nothing) => (found, None),
+            Some(Meant::Value(meant)) => {
+                (interner.symbol(&meant), Some(format!("the {} {meant}", kind(&meant))))
+            }
+        };
+        if let Some(said) = said.filter(|_| self.remarks.len() < REMARKS) {
+            let kind = kind(&value);
+            self.remarks
+                .push(format!("line {line}: {value} counts as {said}, because nobody wrote that {kind}"));
+        }
+        self.known.insert((key, found), symbol);
+        symbol
+    }
+
+    fn is_put(&self, key: Symbol, value: Symbol) -> bool {
+        self.initial == Some(value) || self.put.contains(&(key, value))
+    }
+}
+
+/// More remarks of this kind say nothing new.
+const REMARKS: usize = 3;

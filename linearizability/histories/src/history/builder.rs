@@ -1,0 +1,399 @@
+//! Builds a history from single operations.
+use std::sync::Arc;
+
+use super::{Answer, Class, History, Packed, Start};
+use crate::{
+    DataType, HistoryError, Op, Operation, Output, Return, Value,
+    data_type::DataTypes,
+    format::{
+        answers,
+        edn::brief,
+        recorder::{Clients, name_of},
+        times::Times,
+    },
+    function::Function,
+    hash::FastMap,
+    symbol::{Interner, Symbol},
+};
+
+/// Builds a [`History`] one operation at a time, in any order.
+#[derive(Clone, Debug)]
+pub struct HistoryBuilder {
+    #[doc(hidden)]
+    pub history: History,
+    numbers: FastMap<u64, u32>,
+    chosen: Option<DataType>,
+    /// The data types that support all operations so far.
+    #[doc(hidden)]
+    pub types: DataTypes,
+    /// The same if numbers that are written as texts are numbers.
+    types_of_numbers: DataTypes,
+    /// Whether answers are written as somebody's file has them, and may need to be understood.
+    pub(super) is_from_file: bool,
+    /// What a register or a key holds at first, unless something else is said.
+    pub(super) absent: Option<Value>,
+}
+
+impl Default for HistoryBuilder {
+    fn default() -> Self {
+        HistoryBuilder {
+            history: History::default(),
+            numbers: FastMap::default(),
+            chosen: None,
+            types: DataTypes::ALL,
+            types_of_numbers: DataTypes::ALL,
+            is_from_file: false,
+            absent: None,
+        }
+    }
+}
+
+impl HistoryBuilder {
+    /// Says what the objects are, instead of having it guessed from the operations.
+    pub fn data_type(mut self, data_type: DataType) -> Self {
+        self.chosen = Some(data_type);
+        self
+    }
+
+    /// Says what an object holds at first: a register or a key (nothing, unless given), each account of a
+    /// bank (10, unless given), or a counter (0, unless given).
+    pub fn initial(mut self, initial: Value) -> Self {
+        self.history.initial = Some(initial);
+        self
+    }
+
+    /// The operations of a history, to which others may be added.
+    #[doc(hidden)]
+    pub fn of(history: &History) -> Self {
+        HistoryBuilder { history: history.clone(), chosen: Some(history.data_type), ..Self::default() }
+    }
+
+    /// Adds an operation, and checks what can be checked of it alone.
+    pub fn push(&mut self, operation: Operation) -> Result<(), HistoryError> {
+        let line = self.history.len() + 1;
+        self.push_at(line, operation)
+    }
+
+    /// Adds the operation of this line of a file.
+    pub fn push_at(&mut self, line: usize, operation: Operation) -> Result<(), HistoryError> {
+        self.push_called(line, operation, |client| client.to_string())
+    }
+
+    /// Like `push_at`, for a file that may have names for its clients.
+    pub(crate) fn push_of(
+        &mut self,
+        line: usize,
+        operation: Operation,
+        clients: &Clients,
+    ) -> Result<(), HistoryError> {
+        self.push_called(line, operation, |client| clients.name(client))
+    }
+
+    fn push_called(
+        &mut self,
+        line: usize,
+        operation: Operation,
+        name: impl Fn(u64) -> String,
+    ) -> Result<(), HistoryError> {
+        let Operation { client, key, op, call, returned } = operation;
+        let function = op.function();
+        if function.needs_key() && key.is_none() {
+            return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
+        }
+        if let Some(Return { at, output }) = &returned {
+            function.admits(output).map_err(|expected| HistoryError::WrongOutput {
+                line,
+                function: function.name(),
+                expected,
+                found: brief(output),
+            })?;
+            if *at < call {
+                let returned = *at;
+                let error = |client| HistoryError::ReturnBeforeCall { line, client, call, returned };
+                return Err(HistoryError::of_client(name(client), error));
+            }
+        }
+        self.check_type(line, &op, returned.as_ref().map(|end| &end.output))?;
+        let client = self.client(client);
+        let interner = Arc::make_mut(&mut self.history.interner);
+        let mut symbol = |value: Option<Value>| value.map_or(Symbol::NONE, |value| interner.symbol(&value));
+        let key = symbol(key);
+        let arguments = op.arguments().map(symbol);
+        let (returned, answer) = match returned {
+            None => (u64::MAX, Answer::Open),
+            Some(Return { at, output }) => (at, pack(interner, &output)),
+        };
+        let class = Class { function, arguments, answer };
+        self.history.operations.push(Packed { call, returned, client, key, line: line as u32, class });
+        Ok(())
+    }
+
+    /// The operations come from somebody's file, where an answer may be written in another way than what it found.
+    pub(crate) fn of_file(mut self) -> Self {
+        self.is_from_file = true;
+        self
+    }
+
+    /// The value that is read from a register or a key to which nothing was written, in files that have no null for it.
+    pub(crate) fn absent(mut self, absent: Value) -> Self {
+        self.absent = Some(absent);
+        self
+    }
+
+    pub(crate) fn has_initial(&self) -> bool {
+        self.history.initial.is_some()
+    }
+
+    /// Removes the initial value that was given, and returns it.
+    pub(crate) fn take_initial(mut self) -> (Self, Option<Value>) {
+        let initial = self.history.initial.take();
+        (self, initial)
+    }
+
+    /// Objects start with whatever explains the answers: a bank, or objects that are only read.
+    #[doc(hidden)]
+    pub fn open_start(mut self) -> Self {
+        self.history.start = Start::Open;
+        self
+    }
+
+    /// The accounts of a bank start with these balances.
+    pub(crate) fn balances(mut self, balances: Vec<i64>) -> Self {
+        self.history.start = Start::Balances(balances.into());
+        self
+    }
+
+    /// Gives the clients their numbers, all different, and the names that the file has for them.
+    pub(crate) fn name_clients(&mut self, clients: &Clients) {
+        self.history.clients.iter_mut().for_each(|client| *client = clients.number(*client));
+        Arc::make_mut(&mut self.history.names).clients = clients.names();
+    }
+
+    /// These times are written in another way in the file.
+    pub(crate) fn name_times(&mut self, times: Times) {
+        let names = Arc::make_mut(&mut self.history.names);
+        names.ticks = Some(times.ticks());
+        names.times = times.written;
+    }
+
+    /// Counts a line of the file that is no operation.
+    pub(crate) fn leave_out(&mut self) {
+        self.history.left_out += 1;
+    }
+
+    /// Where nobody wrote down who did what, one client seems to have done all. If it did several things at once, each
+    /// operation gets a client of its own.
+    pub(crate) fn part_clients(&mut self) {
+        if self.check_clients().is_err() {
+            (0..).zip(&mut self.history.operations).for_each(|(client, operation)| operation.client = client);
+            self.history.clients = (0..self.history.len() as u64).collect();
+            Arc::make_mut(&mut self.history.names).clients.clear();
+        }
+    }
+
+    /// Whoever incremented a counter was told nothing but that it took place.
+    pub(crate) fn forget_sums(&mut self) {
+        let answered = |operation: &&mut Packed| operation.class.function.counts() && !operation.is_open();
+        self.history.operations.iter_mut().filter(answered).for_each(|operation| {
+            operation.class.answer = Answer::Value(Symbol::NONE);
+        });
+    }
+
+    /// Accounts have these names, in the order of their numbers.
+    pub(crate) fn name_accounts(mut self, accounts: Vec<String>) -> Self {
+        Arc::make_mut(&mut self.history.names).accounts = accounts;
+        self
+    }
+
+    /// Puts the operations into the order of their calls.
+    pub(crate) fn sort_by_call(&mut self) {
+        self.history.operations.sort_by_key(|operation| operation.call);
+    }
+
+    /// The history, if every client had one operation at a time and all operations are of one type.
+    pub fn finish(mut self) -> Result<History, HistoryError> {
+        let has_ties = self.check_clients();
+        self.history.has_ties = has_ties.map_err(|error| error.dated(&self.history.names.times))?;
+        self.history.data_type = match self.chosen {
+            Some(chosen) => chosen,
+            None => self.guess()?,
+        };
+        if self.history.data_type.is_register() {
+            self.history.initial = self.history.initial.or_else(|| self.absent.clone());
+        }
+        self.check_initial()?;
+        self.understand_answers();
+        match self.history.data_type {
+            DataType::Bank => {
+                self.history.accounts = self.count_accounts()?;
+                self.take_balances()?;
+                self.find_balances();
+            }
+            DataType::Set => self.read_sets(),
+            DataType::Counter => self.count_up(),
+            _ => {}
+        }
+        self.history.operations.shrink_to_fit();
+        Ok(self.history)
+    }
+
+    fn check_type(&mut self, line: usize, op: &Op, output: Option<&Output>) -> Result<(), HistoryError> {
+        let types = op.types(output);
+        let numbers = output.filter(|_| self.is_from_file).and_then(answers::as_numbers);
+        let types_of_numbers = numbers.map_or(types, |numbers| op.types(Some(&numbers)));
+        let operation = || match output {
+            Some(output) => brief(format_args!("`{op}` → {output}")),
+            None => brief(format_args!("`{op}`")),
+        };
+        let is_possible = |chosen: &DataType| types.contains(*chosen) || types_of_numbers.contains(*chosen);
+        if let Some(data_type) = self.chosen.filter(|chosen| !is_possible(chosen)) {
+            return Err(HistoryError::NotOfType { line, operation: operation(), data_type });
+        }
+        self.types = self.types.intersection(types);
+        self.types_of_numbers = self.types_of_numbers.intersection(types_of_numbers);
+        if self.types.is_empty() {
+            self.types = self.types_of_numbers;
+        }
+        if !self.types.is_empty() || self.chosen.is_some() {
+            return Ok(());
+        }
+        let clashes = |number: &usize| {
+            let other = self.history.operation(*number);
+            let output = other.returned.map(|end| end.output);
+            types.intersection(other.op.types(output.as_ref())).is_empty()
+        };
+        let other = (0..self.history.len()).find(clashes).unwrap_or(0);
+        Err(HistoryError::MixedTypes { line, operation: operation(), other: self.history.line(other) })
+    }
+
+    /// The narrowest type, where the choice makes no difference.
+    fn guess(&self) -> Result<DataType, HistoryError> {
+        use DataType::*;
+        let candidates = self.types.iter().collect::<Vec<_>>();
+        let is_keyed = || self.history.operations.iter().any(|operation| operation.key != Symbol::NONE);
+        match candidates[..] {
+            [KeyValue, AppendLog] => Ok(if is_keyed() { KeyValue } else { AppendLog }),
+            [Set, AppendLog] => Ok(AppendLog),
+            [KeyValue, Counter] => Ok(Counter),
+            // If there are only reads, all types give the same verdict.
+            [first, ..] if self.history.start == Start::Open => Ok(first),
+            [Register, CasRegister, KeyValue, Counter] | [Set, Bank, AppendLog] => {
+                Err(HistoryError::Ambiguous {
+                    candidates: candidates
+                        .iter()
+                        .map(|candidate| candidate.name())
+                        .collect::<Vec<_>>()
+                        .join(", "),
+                })
+            }
+            [first, ..] => Ok(first),
+            [] => unreachable!("operations of no type were refused one by one"),
+        }
+    }
+
+    fn check_initial(&self) -> Result<(), HistoryError> {
+        use DataType::*;
+        let (data_type, initial) = (self.history.data_type, self.history.initial.as_ref());
+        let expected = match (data_type, initial) {
+            // A map of accounts, which are counted first.
+            (Bank, Some(Value::Text(text))) if text.starts_with('{') => return Ok(()),
+            (_, None)
+            | (Register | CasRegister | KeyValue, _)
+            | (Bank, Some(Value::Number(0..)))
+            | (Counter, Some(Value::Number(_))) => {
+                return Ok(());
+            }
+            (Counter, _) => "a whole number",
+            (Bank, _) => "a natural number, or a map such as '{0 100, 1 0}'",
+            _ => "none",
+        };
+        Err(HistoryError::Initial { data_type, initial: initial.expect("one was given").clone(), expected })
+    }
+
+    /// Sorts the elements of each set that was read, so that equal sets are the same array. An addition that was told how many elements
+    /// are new was told whether its own is.
+    fn read_sets(&mut self) {
+        let interner = Arc::make_mut(&mut self.history.interner);
+        for operation in &mut self.history.operations {
+            if let (Function::Add, Answer::Value(Symbol(new @ (0 | 1)))) =
+                (operation.class.function, operation.class.answer)
+            {
+                operation.class.answer = Answer::Bool(new == 1);
+            }
+            if operation.class.function == Function::Read {
+                self.history.is_read_whole = true;
+                if let Answer::Array(node) = operation.class.answer {
+                    let mut values = interner.array_values(node);
+                    if !values.is_sorted_by(|one, next| one < next) {
+                        values.sort_unstable();
+                        values.dedup();
+                        operation.class.answer = Answer::Array(interner.array(&values));
+                    }
+                }
+            }
+        }
+    }
+
+    /// To add to a counter is to increment it.
+    fn count_up(&mut self) {
+        for operation in &mut self.history.operations {
+            if operation.class.function == Function::Add {
+                operation.class.function = Function::Inc;
+            }
+        }
+    }
+
+    fn client(&mut self, id: u64) -> u32 {
+        *self.numbers.entry(id).or_insert_with(|| {
+            self.history.clients.push(id);
+            self.history.clients.len() as u32 - 1
+        })
+    }
+
+    /// Checks that each client has one operation at a time. Returns whether some client called at the very time of its last answer.
+    fn check_clients(&self) -> Result<bool, HistoryError> {
+        let operations = &self.history.operations;
+        let mut in_time = (0..operations.len() as u32).collect::<Vec<_>>();
+        let moment = |&number: &u32| {
+            let operation = &operations[number as usize];
+            (operation.call, operation.returned, operation.is_open(), number)
+        };
+        if !in_time.is_sorted_by_key(moment) {
+            in_time.sort_unstable_by_key(moment);
+        }
+        let mut latest: Vec<Option<&Packed>> = vec![None; self.history.clients.len()];
+        let mut has_ties = false;
+        for number in in_time {
+            let next = &operations[number as usize];
+            if let Some(last) = latest[next.client as usize].replace(next) {
+                self.check_in_turn(last, next)?;
+                has_ties |= last.returned == next.call;
+            }
+        }
+        Ok(has_ties)
+    }
+
+    fn check_in_turn(&self, last: &Packed, next: &Packed) -> Result<(), HistoryError> {
+        let (line, other) = (next.line as usize, last.line as usize);
+        let client = || name_of(self.history.clients[next.client as usize], &self.history.names.clients);
+        if last.is_open() {
+            let error = |client| HistoryError::CallAfterGivingUp { line, client, call: next.call, other };
+            return Err(HistoryError::of_client(client(), error));
+        }
+        if last.returned > next.call {
+            let until = last.returned;
+            let error = |client| HistoryError::Overlap { line, client, call: next.call, other, until };
+            return Err(HistoryError::of_client(client(), error));
+        }
+        Ok(())
+    }
+}
+
+fn pack(interner: &mut Interner, output: &Output) -> Answer {
+    match output {
+        Output::Null => Answer::Value(Symbol::NONE),
+        Output::Bool(answer) => Answer::Bool(*answer),
+        Output::Value(value) => Answer::Value(interner.symbol(value)),
+        Output::Array(values) => Answer::Array(interner.array(values)),
+    }
+}

@@ -1,0 +1,61 @@
+//! Whether the clock that recorded a history was too coarse to tell what came first.
+use super::Packed;
+use crate::{History, Verdict};
+
+/// What to do about it.
+const REMEDY: &str = "log microseconds or nanoseconds, not whole seconds or milliseconds";
+/// Smaller histories are written by hand, where equal times are meant.
+const FEW: usize = 20;
+
+impl History {
+    /// What the user should know of the time stamps: that they are likely why nothing was decided, or that they may hide a violation.
+    /// None if they are fine enough, or if a violation was found all the same.
+    ///
+    /// ```
+    /// use synod_linearizability_histories::{History, ReadOptions, Verdict};
+    ///
+    /// let row = |client: u32| format!("{client},put,x,{client},{0},{0}\n", 1_714_564_800 + client / 50);
+    /// let table = "client,op,key,value,start,end\n".to_owned() + &(0..200).map(row).collect::<String>();
+    /// let history = History::read(&table, &ReadOptions::default())?;
+    /// let remark = history.remark_on_times(&Verdict::Linearizable { order: (0..200).collect() }).unwrap();
+    /// assert!(remark.starts_with("200 of 200 operations begin and end at a time stamp that others have, too"));
+    /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
+    /// ```
+    pub fn remark_on_times(&self, verdict: &Verdict) -> Option<String> {
+        let all = self.len();
+        let said = |count: usize, what: &str| format!("{count} of {all} operations {what}; {REMEDY}");
+        match verdict {
+            Verdict::NotLinearizable(_) => None,
+            Verdict::Unknown { .. } => {
+                let shared = self.sharing_times(false);
+                let reason = "begin at a time stamp at which others end, so that nobody can tell which came first: that is \
+                              likely why nothing was decided";
+                (shared > 0 && shared >= all / 2).then(|| said(shared, reason))
+            }
+            Verdict::Linearizable { .. } => {
+                let shared = self.sharing_times(true);
+                let reason = "begin and end at a time stamp that others have, too, and so count as concurrent: that may \
+                              hide a violation";
+                (shared >= FEW && shared >= all / 2).then(|| said(shared, reason))
+            }
+        }
+    }
+
+    /// How many operations begin at a time at which another client's operation on the same object ends. Nobody can tell which of the two
+    /// came first; what only begins at one time is concurrent anyway. If they must be `instant`, only those count that end then, too.
+    fn sharing_times(&self, instant: bool) -> usize {
+        let answered = self.operations.iter().filter(|operation| !operation.is_open());
+        let mut ends = answered.map(|end| (end.key, end.returned, end.client)).collect::<Vec<_>>();
+        ends.sort_unstable();
+        let counts = |operation: &&Packed| {
+            let Packed { key, call, returned, client, .. } = **operation;
+            let first = ends.partition_point(|&(other, at, _)| (other, at) < (key, call));
+            let after = ends.partition_point(|&(other, at, _)| (other, at) <= (key, call));
+            // They are sorted by client, so that another one is the first or the last.
+            let same_time = &ends[first..after];
+            let mut outer = same_time.first().into_iter().chain(same_time.last());
+            (!instant || returned == call) && outer.any(|(.., other)| *other != client)
+        };
+        self.operations.iter().filter(counts).count()
+    }
+}

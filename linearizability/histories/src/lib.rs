@@ -1,0 +1,31 @@
+#![doc = include_str!("../README.md")]
+mod value;
+mod operation;
+mod data_type;
+mod format;
+pub mod transactions;
+mod error;
+mod verdict;
+
+// The checkers work on the packed form of a history. What is hidden from the docs is for them, and may change with any version.
+#[doc(hidden)]
+pub mod history;
+#[doc(hidden)]
+pub mod function;
+#[doc(hidden)]
+pub mod symbol;
+#[doc(hidden)]
+pub mod hash;
+
+#[doc(hidden)]
+pub use data_type::DataTypes;
+pub use data_type::{DataType, UnknownDataType};
+pub use error::HistoryError;
+#[doc(hidden)]
+pub use format::times::Ticks;
+pub use format::{Format, ReadOptions, UnknownFormat};
+#[doc(inline)]
+pub use history::{History, HistoryBuilder};
+pub use operation::{Op, Operation, Output, Return};
+pub use value::Value;
+pub use verdict::{Verdict, Violation, Why};

@@ -1,0 +1,234 @@
+//! A valid history of transactions: whatever the analysis relies on was checked here.
+use super::{Held, Name, Operation, Status, Transaction, TransactionError, access::Store, edn, jsonl};
+use crate::{
+    Value,
+    format::{edn::brief, recorder::name_of},
+    hash::FastMap,
+};
+
+/// Transactions, by their numbers: the order in which they were given, from 0.
+///
+/// 1. A transaction returns after its call, and has a return if its outcome is known.
+/// 2. A client has one transaction at a time, and none after one of unknown outcome.
+/// 3. No value is appended to a key twice; a register may be written with the same value again.
+/// 4. A committed transaction says what it read.
+#[derive(Clone, Debug, Default)]
+pub struct TransactionHistory {
+    transactions: Vec<Transaction>,
+    lines: Vec<u32>,
+    store: Store,
+    /// What registers hold at first, if anything.
+    initial: Option<Value>,
+}
+
+/// The most transactions or operations of a history. Their numbers must fit 32 bits, with room for flags.
+const MOST: usize = 1 << 30;
+
+impl TransactionHistory {
+    /// A history of these transactions, in any order.
+    ///
+    /// # Errors
+    /// The first rule above that does not hold, and where.
+    pub fn new(transactions: impl IntoIterator<Item = Transaction>) -> Result<Self, TransactionError> {
+        Self::with_lines(transactions.into_iter().zip(1..), Store::Lists, &FastMap::default())
+    }
+
+    /// A history of transactions on registers: each append overwrites what was there, and a read finds one value, or none.
+    ///
+    /// # Errors
+    /// The first rule above that does not hold, and where.
+    pub fn of_registers(
+        transactions: impl IntoIterator<Item = Transaction>,
+    ) -> Result<Self, TransactionError> {
+        Self::with_lines(transactions.into_iter().zip(1..), Store::Registers, &FastMap::default())
+    }
+
+    /// Says what registers hold before anybody writes to them: nothing, unless given.
+    #[must_use]
+    pub fn starting_with(self, initial: impl Into<Value>) -> Self {
+        TransactionHistory { initial: Some(initial.into()), ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn initial(&self) -> Option<&Value> {
+        self.initial.as_ref()
+    }
+
+    /// Whether its keys are registers, and not lists.
+    pub fn has_registers(&self) -> bool {
+        self.store == Store::Registers
+    }
+
+    /// Whether a text looks like a history of transactions and not of single operations.
+    pub fn is_recognised(text: &str) -> bool {
+        let text = text.trim_start_matches('\u{feff}');
+        jsonl::is_recognised(text) || edn::is_recognised(text)
+    }
+
+    /// Reads JSON lines, or a Jepsen history, of transactions on lists or on registers.
+    ///
+    /// ```text
+    /// {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","y",[2,3]]],"ok":true}
+    /// {"client":1,"call":0,"return":5,"txn":[["w","x",1],["r","y",3]],"ok":true}
+    /// {:process 1, :type :ok, :f :txn, :value [[:append :x 1] [:r :y [2 3]]]}
+    /// ```
+    ///
+    /// `ok` is true for a transaction that committed, false for one that aborted, and null where that is unknown.
+    /// Jepsen's `:ok`, `:fail` and `:info` say the same; its real time is the order of the events.
+    ///
+    /// # Errors
+    /// What does not belong there, with its line.
+    pub fn read(text: &str) -> Result<Self, TransactionError> {
+        let text = text.trim_start_matches('\u{feff}');
+        if !jsonl::is_recognised(text) && edn::is_recognised(text) {
+            edn::read(text)
+        } else {
+            jsonl::read(text)
+        }
+    }
+
+    pub(super) fn with_lines(
+        transactions: impl IntoIterator<Item = (Transaction, usize)>,
+        store: Store,
+        names: &FastMap<u64, String>,
+    ) -> Result<Self, TransactionError> {
+        let mut history = TransactionHistory { store, ..TransactionHistory::default() };
+        for (transaction, line) in transactions {
+            check_alone(&transaction, line, names)?;
+            history.transactions.push(transaction);
+            history.lines.push(u32::try_from(line).map_err(|_| TransactionError::TooLong)?);
+        }
+        let operations: usize = history.transactions.iter().map(|each| each.operations.len()).sum();
+        if history.len().max(operations) > MOST {
+            return Err(TransactionError::TooLong);
+        }
+        history.check_clients(names)?;
+        if store == Store::Lists {
+            history.check_appends()?;
+        }
+        Ok(history)
+    }
+
+    /// All of them.
+    pub fn transactions(&self) -> &[Transaction] {
+        &self.transactions
+    }
+
+    /// How many there are.
+    pub fn len(&self) -> usize {
+        self.transactions.len()
+    }
+
+    /// Whether there is none.
+    pub fn is_empty(&self) -> bool {
+        self.transactions.is_empty()
+    }
+
+    /// The line of the file that a transaction was read from, its call in a Jepsen history; or its number + 1.
+    pub fn line(&self, number: usize) -> usize {
+        self.lines[number] as usize
+    }
+
+    /// What a transaction did, in words: `append x 1, read x [1]`, or of registers `write x 1, read x 1`.
+    pub fn describe(&self, number: usize) -> String {
+        let transaction = &self.transactions[number];
+        if self.store == Store::Lists || transaction.operations.is_empty() {
+            return transaction.to_string();
+        }
+        let told = transaction.operations.iter().map(|operation| match operation {
+            Operation::Append { key, value } => format!("write {} {}", Name(key), brief(value)),
+            Operation::Read { key, list: None } => format!("read {}", Name(key)),
+            Operation::Read { key, list: Some(found) } => {
+                format!("read {} {}", Name(key), Held(found.last()))
+            }
+        });
+        told.collect::<Vec<_>>().join(", ")
+    }
+
+    /// How many different keys there are.
+    pub fn keys(&self) -> usize {
+        let operations = self.transactions.iter().flat_map(|each| &each.operations);
+        operations.map(|operation| (operation.key(), ())).collect::<FastMap<_, _>>().len()
+    }
+
+    fn check_clients(&self, names: &FastMap<u64, String>) -> Result<(), TransactionError> {
+        for pair in self.by_client().windows(2) {
+            let [other, next] = [pair[0], pair[1]].map(|number| &self.transactions[number as usize]);
+            let [other_line, line] = [pair[0], pair[1]].map(|number| self.line(number as usize));
+            let (client, call) = (next.client, next.call);
+            if other.client != client {
+                continue;
+            }
+            let client = || name_of(client, names);
+            match (other.status, other.returned) {
+                (Status::Unknown, _) | (_, None) => {
+                    let error = |client| TransactionError::CallAfterGivingUp {
+                        line,
+                        client,
+                        call,
+                        other: other_line,
+                    };
+                    return Err(TransactionError::of_client(client(), error));
+                }
+                (_, Some(until)) if until > call => {
+                    let error =
+                        |client| TransactionError::Overlap { line, client, call, other: other_line, until };
+                    return Err(TransactionError::of_client(client(), error));
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Client by client, each client's transactions as they came.
+    #[doc(hidden)]
+    pub fn by_client(&self) -> Vec<u32> {
+        let mut numbers = (0..self.len() as u32).collect::<Vec<_>>();
+        let moment = |&number: &u32| {
+            let Transaction { client, call, returned, status, .. } = &self.transactions[number as usize];
+            let is_open = *status == Status::Unknown;
+            (*client, *call, if is_open { u64::MAX } else { returned.unwrap_or(u64::MAX) }, is_open, number)
+        };
+        numbers.sort_unstable_by_key(moment);
+        numbers
+    }
+
+    fn check_appends(&self) -> Result<(), TransactionError> {
+        let mut seen = FastMap::<(&Value, &Value), u32>::default();
+        for (number, transaction) in self.transactions.iter().enumerate() {
+            for operation in &transaction.operations {
+                let Operation::Append { key, value } = operation else { continue };
+                if let Some(other) = seen.insert((key, value), number as u32) {
+                    let (line, other) = (self.line(number), self.line(other as usize));
+                    let (key, value) = (key.clone(), value.clone());
+                    return Err(TransactionError::AppendedTwice { line, key, value, other });
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_alone(
+    transaction: &Transaction,
+    line: usize,
+    names: &FastMap<u64, String>,
+) -> Result<(), TransactionError> {
+    let Transaction { client, call, returned, status, ref operations } = *transaction;
+    match returned {
+        Some(returned) if returned < call => {
+            let error = |client| TransactionError::ReturnBeforeCall { line, client, call, returned };
+            return Err(TransactionError::of_client(name_of(client, names), error));
+        }
+        None if status != Status::Unknown => return Err(TransactionError::OutcomeWithoutReturn { line }),
+        _ => {}
+    }
+    let without_list = operations.iter().find(|each| matches!(each, Operation::Read { list: None, .. }));
+    match (status, without_list) {
+        (Status::Committed, Some(read)) => {
+            Err(TransactionError::ReadWithoutList { line, key: read.key().clone() })
+        }
+        _ => Ok(()),
+    }
+}
