@@ -2,7 +2,7 @@
 use super::{Operations, Shortcut};
 use crate::{function::Function, hash::FastMap, history::Answer, symbol::Symbol};
 
-/// After everything else.
+/// A time that is later than every call and return.
 pub(super) const NEVER: u64 = u64::MAX;
 
 /// A value that was certainly put in, or was taken out.

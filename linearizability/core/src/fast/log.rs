@@ -35,7 +35,7 @@ impl Reads {
         self.0.push((length as u32, read));
     }
 
-    /// By their lengths; those of one length in the order of their calls.
+    /// Reads are sorted by their lengths, and those of one length by their calls.
     fn sorted(&self) -> Vec<(u32, u32)> {
         let mut reads = self.0.clone();
         reads.sort_unstable();
@@ -73,7 +73,7 @@ fn chain(operations: Operations<'_>, appends: &FastMap<u32, u32>) -> Result<Chai
     }
     for (read, node) in reads() {
         let Some(&length) = lengths.get(&node) else {
-            // Two reads that no one log can have given.
+            // Neither of these two reads is a prefix of the other.
             let (other, _) = longest.expect("there is this read at least");
             let seen = arrays.symbols(node).into_iter().filter_map(|value| appends.get(&value.0).copied());
             return Err(core(chain.appends.iter().copied().chain(seen).chain([read, other])));
@@ -106,7 +106,7 @@ pub(super) fn in_order(operations: Operations<'_>, chain: &Chain) -> Shortcut {
     match overtaken(operations, &order) {
         None => Shortcut::Order(order),
         Some((later, earlier)) => {
-            // Every append up to the later one is needed to say that it is the later one.
+            // The core keeps all earlier appends, because the read that orders the two has their values.
             let longest = reads.last().map(|&(_, read)| read);
             Shortcut::Core(core(chain.appends.iter().copied().chain(longest).chain([later, earlier])))
         }

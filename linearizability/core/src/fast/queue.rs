@@ -46,7 +46,7 @@ fn judge_lives(lives: &Lives) -> Shortcut {
     in_parts(lives.lives.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
 }
 
-/// An order in which the queue is empty at every gap: what can be out by then is before it, the rest behind it.
+/// An order in which the queue is empty at every gap: values that can be dequeued by then stand before the gap, and the others after it.
 fn in_parts(mut lives: Vec<Life>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>> {
     gaps.sort_unstable();
     lives.sort_unstable_by_key(|life| (life.take_call, life.put));

@@ -37,8 +37,8 @@ pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
     }
 }
 
-/// The first operation of a register or a key that found a value that nobody writes: no search is needed for that. What is appended or
-/// added up has values that nobody writes as a whole.
+/// The first operation of a register or a key that found a value that nobody writes: no search is needed for that. Keys with appends
+/// or increments are skipped, because these make values that no operation names.
 pub(super) fn unwritten(operations: Operations<'_>) -> Option<u32> {
     let mut written = FastSet::from_iter([operations.history.initial_symbol()]);
     for (_, operation) in operations.iter() {
@@ -62,7 +62,7 @@ pub(super) fn unwritten(operations: Operations<'_>) -> Option<u32> {
 
 struct Clusters<'a> {
     operations: Operations<'a>,
-    /// The first one is that of the initial value.
+    /// The first cluster is that of the initial value.
     clusters: Vec<Cluster>,
     /// The cluster of each operation; `DROPPED` of a write without an answer that nobody read.
     of: Vec<u32>,
@@ -186,7 +186,7 @@ impl<'a> Clusters<'a> {
                 end_of_forward =
                     end_of_forward.max(self.clusters[zone.cluster as usize].last_call.unwrap_or(0));
             } else if zone.moment < end_of_forward {
-                // Within the forward zone, so behind it; if it does not reach so far, that is a conflict.
+                // The backward zone begins within the forward zone, so it must take place after it. If it ends too soon, they conflict.
                 (zone.moment, moved) = (end_of_forward, true);
             }
         }

@@ -33,7 +33,7 @@ pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
             _ => return Shortcut::DoesNotApply,
         }
     }
-    // Those that found the same come in the order of their calls.
+    // The sort is stable, so reads that found the same set stay in the order of their calls.
     reads.sort_by_key(|read| read.elements.len());
     let set = Set { operations, additions, reads };
     match set.blocks() {
@@ -74,7 +74,7 @@ impl Set<'_> {
             }
             found += new.len();
             if found != read.elements.len() {
-                // The one before has all that any before it has, and something that is missing here.
+                // The previous read has every element found so far, and this read lacks one of them.
                 return Err(self.with_additions(&[place - 1, place], &[]));
             }
             if new.is_empty() && place > 0 {
@@ -103,7 +103,7 @@ impl Set<'_> {
                     return refuted(self.contradiction((earlier, called), (number, early)));
                 }
             }
-            // Their places are those of their calls.
+            // Operations are numbered by their calls, so sorting a block keeps real time within it.
             let mut block = block.clone();
             block.sort_unstable();
             for &local in &block {
@@ -116,14 +116,14 @@ impl Set<'_> {
         Shortcut::Order(order)
     }
 
-    /// `late` is of an earlier block and was called when `early` had returned. A read between them says that it is of an
-    /// earlier one, unless one of them is that read.
+    /// `late` is of an earlier block and was called when `early` had returned. The core also needs the read
+    /// that puts their blocks in this order, unless one of the two is that read.
     fn contradiction(&self, late: (usize, u32), early: (usize, u32)) -> Vec<u32> {
         let place = |local: u32| self.reads.iter().position(|read| read.local == local);
         let both = [late.1, early.1];
         let reads: Vec<usize> = both.into_iter().filter_map(place).collect();
         match reads[..] {
-            // The first read that has the one does not have the other.
+            // Both are additions. The first read that has the element of `late` lacks that of `early`.
             [] => {
                 let element = self.get(late.1).class.arguments[0];
                 let has_it = |read: &Read| read.elements.contains(&element);

@@ -1,4 +1,4 @@
-//! Keys that only get texts appended, which readers get back in one piece: a log in disguise.
+//! Keys that only get texts appended, which readers get back in one piece. They are judged as logs.
 //!
 //! If no appended text begins with another one (a prefix code), then a text that was read can be taken apart in
 //! one way at most, and says which appends it saw, in which order. The rest is as for a [log](super::log).
@@ -26,7 +26,7 @@ struct Texts<'a> {
 }
 
 impl<'a> Texts<'a> {
-    /// None if there is anything else than texts, or two ways to take one apart.
+    /// Returns `None` if a value is no text, or if a text could be split into appends in two ways.
     fn new(operations: Operations<'a>) -> Option<Self> {
         let interner = operations.history.interner();
         let (initial, is_absent) = match operations.history.initial() {
@@ -45,7 +45,7 @@ impl<'a> Texts<'a> {
                 }
                 (Function::Get | Function::Read, Answer::Value(value)) => {
                     let text = interner.text(value)?;
-                    // What is empty was never appended to, unless something empty was.
+                    // An absent key reads as null, so only an append of the empty text could explain this read.
                     if text.is_empty() && is_absent {
                         return None;
                     }
@@ -86,7 +86,7 @@ impl<'a> Texts<'a> {
         let mut appends = Vec::new();
         let mut is_used = vec![false; self.appended.len()];
         while !rest.is_empty() {
-            // Whatever lies between a beginning of the rest and the rest begins alike, so it is the last one.
+            // Only the entry sorted just before `rest` can be its prefix.
             let behind = self.appended.partition_point(|&(appended, _)| appended <= rest);
             let found = behind.checked_sub(1).map(|place| (place, self.appended[place]));
             let Some((place, (appended, append))) = found.filter(|(_, (text, _))| rest.starts_with(text))

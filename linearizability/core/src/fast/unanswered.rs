@@ -1,10 +1,10 @@
 //! Takings without an answer, each of which may have taken any value, or none.
 //!
-//! What was put in and never came out is still there, or one of these took it. Two bounds decide most histories:
+//! A value that was put in and never came out is still there, or such a taking removed it. Two bounds decide most histories:
 //!
 //! - If there is no order even when any number of values can be taken from the first of these calls on, there is none.
 //! - Some values *must* be out by some time, or others could not have come out. The most urgent ones get the takings that
-//!   were called first. If there are too few of them, that is a contradiction; if the rest then has an order, that is one.
+//!   were called first. If there are too few of them, that is a contradiction; if the history then has an order, it is linearizable.
 //!
 //! Between the two a search has to decide.
 use super::{
@@ -104,7 +104,7 @@ impl First {
     }
 
     pub(super) fn add(&mut self, moment: u64, deadline: Deadline) {
-        // Counted from the last one, so that all behind a moment are the first ones of the tree.
+        // Places count backwards, so that the deadlines after a moment form a prefix of the tree.
         let mut place = self.moments.len() - self.moments.partition_point(|&other| other < moment);
         while place < self.tree.len() {
             self.tree[place] = self.tree[place].min(deadline);
