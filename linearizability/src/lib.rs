@@ -46,8 +46,8 @@ pub use synod_linearizability_core::{
     verify_model,
 };
 pub use synod_linearizability_histories::{
-    DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Return,
-    UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
+    DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Recording,
+    Return, UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
 };
 pub use synod_linearizability_isolation::{Consistency, check_consistency, consistency, transactions};
 

@@ -1,7 +1,7 @@
 //! What can be wrong with a history, where, and what to do about it.
 use thiserror::Error;
 
-use crate::{DataType, Value, format::edn::brief, hash::FastMap};
+use crate::{DataType, Value, format::edn::brief, hash::FastMap, transactions::TransactionError};
 
 /// A history that says something impossible.
 ///
@@ -257,6 +257,9 @@ pub enum HistoryError {
         /// The error itself. The file does not have its times as these numbers.
         error: Box<HistoryError>,
     },
+    /// The file holds transactions, and something is wrong with them.
+    #[error(transparent)]
+    Transactions(Box<TransactionError>),
 }
 
 /// The remedy that errors name for a line that is no operation.

@@ -2,6 +2,7 @@
 mod value;
 mod operation;
 mod data_type;
+mod recording;
 mod format;
 pub mod transactions;
 mod error;
@@ -27,5 +28,6 @@ pub use format::{Format, ReadOptions, UnknownFormat};
 #[doc(inline)]
 pub use history::{History, HistoryBuilder};
 pub use operation::{Op, Operation, Output, Return};
+pub use recording::Recording;
 pub use value::Value;
 pub use verdict::{Verdict, Violation, Why};
