@@ -10,7 +10,7 @@ use flate2::{Compression, write::GzEncoder};
 use crate::{folder, stderr, stdout, synod};
 
 /// A file of `tests/histories`, with flags after it; the exit code; and what is said.
-const CASES: [(&str, i32, &str); 84] = [
+const CASES: [(&str, i32, &str); 86] = [
     // Banks start with anything, and so they do with what is said.
     ("bank-first-account-has-all.edn", 0, "3 operations on bank"),
     ("bank-first-account-has-all.edn --initial {0,100,1,0}", 0, "✓ linearizable"),
@@ -87,6 +87,8 @@ const CASES: [(&str, i32, &str); 84] = [
         1,
         "is possible in no order: only line 3 wrote it, and that failed; not even",
     ),
+    ("set-lost-element-3000.edn.gz --memory 100MB", 1, "fits nowhere: it lacks"),
+    ("unwritten-value-3000.jsonl.gz", 1, "nobody wrote that value"),
     // One thing in several spellings.
     ("nothing-words.csv", 0, "1 operation on kv"),
     ("nothing-words.csv --initial (nil)", 0, "1 operation on kv"),
