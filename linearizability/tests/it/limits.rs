@@ -102,3 +102,15 @@ fn a_model_that_costs_too_much_is_violated_if_a_weaker_one_is() {
     );
     assert!(matches!(weaker_models(&history, &options)[1], (Consistency::Causal, Judgement::Violated(_))));
 }
+
+#[test]
+fn steps_that_copy_a_large_set_count_for_more() {
+    let add = |at: u32| {
+        Operation::called(0, 2 * u64::from(at), Op::Add(at.into()))
+            .returned(2 * u64::from(at) + 1, Output::Null)
+    };
+    let read = Operation::called(0, 10_000, Op::Read).returned(10_001, Output::Array(Vec::new()));
+    let history = History::new((0..2_000).map(add).chain([read])).unwrap();
+    let judged = weaker_models(&history, &Options::default().steps(10_000).memory(20_000_000));
+    assert_eq!(judged[0], (Consistency::Sequential, Judgement::Unknown(Why::Steps(10_000))));
+}

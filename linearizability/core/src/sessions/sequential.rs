@@ -143,6 +143,9 @@ pub(crate) fn search_in_time<'a>(
     }
 }
 
+/// A step that copies a large set takes as long as many others, so each so many bytes count as a step.
+const BYTES_PER_STEP: usize = 512;
+
 /// Searches the parts one by one. Real time alone connects them, so that they fit together as objects do.
 fn search_parts<'a>(
     layout: &Layout<'_>,
@@ -162,10 +165,12 @@ fn search_parts<'a>(
                 Outcome::Exhausted => return Decision::Exhausted,
                 Outcome::OutOfSteps => {}
             }
-            if let Some(why) = bounds.met(steps + search.steps(), search.bytes()) {
+            let bytes = search.bytes();
+            let cost = search.steps().max((bytes / BYTES_PER_STEP) as u64);
+            if let Some(why) = bounds.met(steps + cost, bytes) {
                 return Decision::Unknown(why);
             }
-            pace.adjust(search.bytes());
+            pace.adjust(bytes);
         }
         steps += search.steps();
         orders.push(search.order());
