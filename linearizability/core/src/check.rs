@@ -1,0 +1,147 @@
+//! The check of a history. It is a ladder, and each rung decides what it can:
+//!
+//! 1. [`constant`]: objects that are only read.
+//! 2. [`ties`]: a client that calls at the time of its last answer gets finer times, and then the rungs below.
+//! 3. [`fast`]: a shortcut without a search, where no value was put in twice. From here on each object is judged by itself.
+//! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were written once.
+//! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
+use crate::{
+    History, Options, Verdict, Violation, Why,
+    blocks::{self, Begun},
+    constant,
+    explain::{first, prefix_before, unexplained},
+    fast::{self, Operations, Shortcut},
+    model::AnyObject,
+    objects::{self, Object},
+    refutation::{Refutation, called_by},
+    search::{
+        Sequence,
+        start::{Problem, searches},
+        turns::{self, AnySearch, Cases, Decision, Progress},
+    },
+    specialized, ties,
+};
+
+/// Is this history linearizable?
+pub fn check(history: &History, options: &Options) -> Verdict {
+    let options = &options.started();
+    if history.is_constant() {
+        return constant::check(history);
+    }
+    if history.has_ties() {
+        return ties::check(history, options);
+    }
+    check_as_timed(history, options)
+}
+
+/// The rungs for one object.
+fn begin<'a>(objects: &'a Objects<'a>, number: usize) -> Progress<'a, Refutation> {
+    let (history, object) = (objects.history, &objects.objects[number]);
+    match fast::judge(history, object) {
+        Shortcut::Order(order) => return Progress::Found(order),
+        Shortcut::Core(core) => return Progress::Refuted(Refutation::of(core)),
+        Shortcut::DoesNotApply => {}
+    }
+    let problem = move || objects.problem(number);
+    if history.data_type().is_register() {
+        match blocks::begin(history, object, Box::new(move || problem().search(Sequence::EarliestReturn))) {
+            Some(Begun::Searching(search)) => return Progress::Searching(vec![search]),
+            Some(Begun::Refuted(core)) => return Progress::Refuted(Refutation::of(core)),
+            None => {}
+        }
+    }
+    let mut searches = searches(problem);
+    let first = specialized::backed(searches.remove(0), Operations::of(history, object));
+    searches.insert(0, first);
+    Progress::Searching(searches)
+}
+
+/// Checks a history by its times alone: ties are ignored, and equal times count as concurrent.
+pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
+    let objects = Objects::of(history);
+    let (decision, steps) = turns::decide(&objects, options);
+    match decision {
+        Decision::Found(orders) => {
+            let call = |number: u32| history.packed()[number as usize].call;
+            Verdict::Linearizable { order: objects::merged(&objects.objects, &orders, call) }
+        }
+        Decision::Refuted { object, refutation } => {
+            let object = &objects.objects[object];
+            let found = unexplained(history, object, refutation);
+            Verdict::NotLinearizable(Box::new(match options.explain {
+                true => first::violation(history, object, found, steps, options),
+                false => found,
+            }))
+        }
+        Decision::Unknown { why, stuck } => {
+            let prefix = |&(object, stuck): &(usize, u32)| {
+                let object: &Object = &objects.objects[object];
+                prefix_before(history, object, stuck, &options.with_reserve())
+            };
+            Verdict::Unknown { why, prefix: stuck.iter().flat_map(prefix).collect() }
+        }
+    }
+}
+
+/// The unexplained violation of a history by its times alone, if it has one, or the bound that was met; and the steps that this took.
+pub(crate) fn refute(history: &History, options: &Options) -> (Result<Option<Violation>, Why>, u64) {
+    let objects = Objects::of(history);
+    let (decision, steps) = turns::decide(&objects, options);
+    let found = match decision {
+        Decision::Found(_) => Ok(None),
+        Decision::Refuted { object, refutation } => {
+            Ok(Some(unexplained(history, &objects.objects[object], refutation)))
+        }
+        Decision::Unknown { why, .. } => Err(why),
+    };
+    (found, steps)
+}
+
+/// The objects of a history, with their model.
+struct Objects<'a> {
+    history: &'a History,
+    model: AnyObject,
+    objects: Vec<Object>,
+}
+
+impl<'a> Objects<'a> {
+    fn of(history: &'a History) -> Self {
+        Objects { history, model: AnyObject::of(history), objects: objects::split(history) }
+    }
+
+    fn problem(&self, object: usize) -> Problem<'_> {
+        self.objects[object].task(self.history).problem(&self.model)
+    }
+}
+
+impl<'a> Cases<'a> for Objects<'a> {
+    type Refutation = Refutation;
+
+    fn count(&self) -> usize {
+        self.objects.len()
+    }
+
+    fn operations(&self, object: usize) -> usize {
+        self.objects[object].operations.len()
+    }
+
+    fn are_many(&self) -> bool {
+        self.history.len() > 20_000
+    }
+
+    fn begin(&'a self, object: usize) -> Progress<'a, Refutation> {
+        begin(self, object)
+    }
+
+    fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
+        self.problem(object).search(Sequence::EarliestCall)
+    }
+
+    fn refuted(&self, object: usize, search: &dyn AnySearch) -> Refutation {
+        let stuck = search.stuck().expect("an exhausted search stopped at a return");
+        let core = search
+            .core()
+            .unwrap_or_else(|| called_by(Operations::of(self.history, &self.objects[object]), stuck));
+        Refutation { core, stuck, states: search.states_when_stuck() }
+    }
+}

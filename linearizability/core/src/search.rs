@@ -1,0 +1,519 @@
+//! The search of Wing & Gong (1993) with Lowe's memo (2017), over windowed configurations.
+//!
+//! A configuration says what matters of the operations linearized so far: the return that blocks (the first
+//! one whose operation is not linearized), which of the operations open there are, and the state. Two
+//! prefixes with the same configuration have the same future, so each is entered once.
+//!
+//! Two reductions keep the tree small; each is sound, and near misses of them are not:
+//!
+//! 1. *Eager reads.* An open operation that is possible now, and leaves every state unchanged in which it is
+//!    possible, is linearized at once: wherever a linearization has it later, it can be moved to here.
+//!    It is not enough that it changes nothing in the *current* state.
+//! 2. *Symmetry.* Among open operations of one class only the one with the earliest *return* is tried: in a
+//!    linearization that takes another one first, the two can be exchanged. The earliest *call* will not do.
+//!
+//! # Operations without an answer
+//!
+//! They may take place at any time after their calls, or never. A long history has thousands of them, of which any subset
+//! may have taken place. So the search begins with less than all that is possible ([`Stage`]): it
+//! forgets which of them took place on the way to a configuration, and lets few of them follow one another. An order that is found
+//! this way is valid. If there is none, the search lets each of them take place any number of times: a history that has no
+//! linearization even then has none at all. Only a history that neither of the two decides is searched with nothing left out. If few
+//! operations have no answer, nothing is left out from the start.
+pub(crate) mod window;
+pub(crate) mod mask;
+pub(crate) mod transitions;
+pub(crate) mod seen;
+pub(crate) mod unanswered;
+pub(crate) mod stages;
+pub(crate) mod start;
+pub(crate) mod pace;
+pub(crate) mod turns;
+pub(crate) mod later;
+#[cfg(test)]
+mod traps;
+
+use self::{
+    mask::Mask,
+    seen::{Memory, Seen},
+    stages::{Stage, Stages},
+    transitions::{More, Transitions},
+    turns::AnySearch,
+    unanswered::Unanswered,
+    window::{Event, Window},
+};
+
+pub(crate) use self::stages::Sequence;
+
+/// How a run of the search ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    /// [`Search::order`] is a linearization.
+    Found,
+    /// There is none.
+    Exhausted,
+    /// The steps that it was given are used up; it can go on.
+    OutOfSteps,
+}
+
+/// Which of the reductions are in force.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Eager {
+    Reads,
+    /// Trap M1: whatever changes nothing here. Unsound; the tests must notice.
+    #[cfg(test)]
+    UnchangedHere,
+}
+
+/// Which operation stands for its class.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Representative {
+    EarliestReturn,
+    /// Trap M2. Unsound; the tests must notice.
+    #[cfg(test)]
+    EarliestCall,
+}
+
+/// A depth-first search for a linearization of one object. It branches in [`AnySearch::run`].
+pub(crate) struct Search<'a, K> {
+    window: Window,
+    transitions: Transitions<'a>,
+    rules: Rules,
+    stages: Stages,
+    at: Position<K>,
+    open: Open<K>,
+    unanswered: Unanswered,
+    seen: Seen<K>,
+    frames: Vec<Frame<K>>,
+    /// The operations linearized, in order.
+    order: Vec<u32>,
+    candidates: Candidates,
+    steps: u64,
+    furthest: Furthest,
+}
+
+/// Which operations a search tries, and in which sequence.
+struct Rules {
+    eager: Eager,
+    representative: Representative,
+    sequence: Sequence,
+}
+
+/// The part of a configuration that a frame saves, because backtracking cannot recompute it.
+#[derive(Clone)]
+struct Position<K> {
+    /// The next event; all before it are taken in.
+    event: usize,
+    state: u32,
+    /// The slots of the open operations that are linearized.
+    linearized: K,
+    /// How many operations without an answer were linearized since the last one that has one.
+    in_a_row: u32,
+}
+
+impl<K: Mask> Position<K> {
+    fn start(slots: usize) -> Self {
+        Position { event: 0, state: Transitions::INITIAL, linearized: K::empty(slots), in_a_row: 0 }
+    }
+}
+
+/// The operations that were called and have not returned.
+struct Open<K> {
+    slots: K,
+    /// The operation in each slot.
+    holder: Vec<u32>,
+}
+
+/// The operations that are still to be tried.
+struct Candidates {
+    /// The candidates of all frames, one frame after the other.
+    list: Vec<u32>,
+    /// For each class the last configuration in which it was offered.
+    offered: Vec<u64>,
+    configurations: u64,
+}
+
+/// A configuration on the current path, as it is left to try its candidates.
+struct Frame<K> {
+    at: Position<K>,
+    order: usize,
+    /// Its part of the candidates begins here, and this one is next, with this branch of its step.
+    first: usize,
+    next: usize,
+    branch: u32,
+    /// Whether operations without an answer are still to be added to its candidates.
+    is_incomplete: bool,
+}
+
+/// The latest return that blocked, and the states in which it did.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Furthest {
+    event: usize,
+    pub(crate) states: Vec<u32>,
+}
+
+impl<'a, K: Mask> Search<'a, K> {
+    pub(crate) fn new(window: Window, transitions: Transitions<'a>, sequence: Sequence) -> Self {
+        let slots = window.slot_count;
+        Search {
+            rules: Rules { eager: Eager::Reads, representative: Representative::EarliestReturn, sequence },
+            stages: Stages::new(sequence, window.kinds.operations()),
+            at: Position::start(slots),
+            open: Open { slots: K::empty(slots), holder: vec![0; slots] },
+            unanswered: Unanswered::new(0, false),
+            seen: Seen::new(0, 0, Memory::Alike),
+            frames: Vec::new(),
+            order: Vec::new(),
+            candidates: Candidates {
+                list: Vec::new(),
+                offered: vec![0; transitions.classes()],
+                configurations: 0,
+            },
+            steps: 0,
+            furthest: Furthest::default(),
+            window,
+            transitions,
+        }
+    }
+
+    /// Begins with the next stage, if the last one left anything out.
+    fn begin(&mut self) -> bool {
+        let Some(stage) = self.stages.advance(self.transitions.states()) else { return false };
+        let kinds = &self.window.kinds;
+        let (slots, events) = (self.window.slot_count, self.window.events.len());
+        (self.at, self.open.slots) = (Position::start(slots), K::empty(slots));
+        self.unanswered = Unanswered::new(kinds.count(), stage == Stage::Unlimited);
+        let memory = match (stage.memory(), kinds.operations()) {
+            (_, 0) => Memory::Alike,
+            // A set of fewer than 64 operations fits a word. Larger sets are kept as counts.
+            (Memory::Fewest, 1..64) => Memory::Within,
+            (memory, _) => memory,
+        };
+        self.seen = Seen::new(slots, events, memory);
+        self.furthest = Furthest::default();
+        self.order.clear();
+        true
+    }
+
+    /// Leaves the rest of this stage out.
+    fn give_up_stage(&mut self) {
+        self.frames.clear();
+        self.candidates.list.clear();
+        self.stages.is_held_back = true;
+    }
+
+    /// Settles a new configuration and lists what to try in it; true when everything is linearized. A
+    /// configuration that leads nowhere new gets no candidates.
+    fn enter(&mut self) -> bool {
+        loop {
+            self.advance();
+            if self.at.event == self.window.events.len() {
+                let is_order = self.stages.current != Stage::Unlimited || self.has_each_once();
+                if !is_order {
+                    self.give_up_stage();
+                }
+                return is_order;
+            }
+            if !self.linearize_eagerly() {
+                break;
+            }
+        }
+        self.furthest.reached(self.at.event, self.at.state);
+        let first = self.candidates.list.len();
+        let is_new = self.is_new();
+        let mut is_incomplete = false;
+        if is_new {
+            self.list_candidates();
+            is_incomplete = self.rules.sequence != Sequence::EarliestCall && self.may_take_unanswered();
+        }
+        self.frames.push(Frame {
+            at: self.at.clone(),
+            order: self.order.len(),
+            first,
+            next: first,
+            branch: 0,
+            is_incomplete,
+        });
+        false
+    }
+
+    /// Whether no operation took place twice.
+    fn has_each_once(&self) -> bool {
+        let mut is_there = vec![false; self.window.slots.len()];
+        self.order.iter().all(|&operation| !std::mem::replace(&mut is_there[operation as usize], true))
+    }
+
+    /// Whether the current configuration was not entered before.
+    fn is_new(&mut self) -> bool {
+        // Less is possible where no further operation without an answer may follow, so that is another configuration.
+        let is_last_in_row = matches!(self.stages.current, Stage::InARow(most) if self.at.in_a_row >= most);
+        let state = self.at.state << 1 | u32::from(is_last_in_row);
+        let configuration = (self.at.event as u32, state, self.at.linearized.clone());
+        self.seen.insert(configuration, &self.unanswered, &self.window.kinds)
+    }
+
+    /// Whether an operation without an answer may be next. Notes what this stage does not try.
+    fn may_take_unanswered(&mut self) -> bool {
+        let is_allowed = match self.stages.current {
+            Stage::InARow(most) => {
+                let is_any_left = self.unanswered.is_any_left();
+                // Another way here may have used up fewer of them and lead to an order, but this stage does not try it.
+                self.stages.is_held_back |=
+                    self.unanswered.is_any_used_up() || is_any_left && self.at.in_a_row >= most;
+                self.at.in_a_row < most
+            }
+            _ => true,
+        };
+        is_allowed && (self.unanswered.is_any_left() || self.unanswered.is_unlimited)
+    }
+
+    /// Gives up the last configuration.
+    fn leave(&mut self) {
+        let frame = self.frames.pop().expect("the caller looked at it");
+        self.candidates.list.truncate(frame.first);
+    }
+
+    /// Makes the last frame's configuration the current one again.
+    fn return_to_last(&mut self) {
+        let frame = self.frames.last().expect("the caller looked at it");
+        let target = frame.at.event;
+        self.at.linearized.clone_from(&frame.at.linearized);
+        self.at.state = frame.at.state;
+        self.at.in_a_row = frame.at.in_a_row;
+        for &operation in &self.order[frame.order..] {
+            if self.window.is_unanswered(operation) {
+                self.unanswered.put_back(self.window.slots[operation as usize]);
+            }
+        }
+        self.order.truncate(frame.order);
+        while self.at.event > target {
+            self.at.event -= 1;
+            match self.window.events[self.at.event] {
+                Event::Call(operation) if self.window.is_unanswered(operation) => {
+                    self.unanswered.take_back_call(self.window.slots[operation as usize]);
+                }
+                Event::Call(operation) => self.open.slots.remove(self.window.slots[operation as usize]),
+                Event::Return(operation) => self.put(operation),
+            }
+        }
+    }
+
+    fn linearize(&mut self, operation: u32, state: u32) {
+        self.at.state = state;
+        let slot = self.window.slots[operation as usize];
+        if self.window.is_unanswered(operation) {
+            self.unanswered.take(slot);
+            self.at.in_a_row = self.at.in_a_row.saturating_add(1);
+        } else {
+            self.at.linearized.insert(slot);
+            self.at.in_a_row = 0;
+        }
+        self.order.push(operation);
+    }
+
+    /// Takes in events up to the first return of an operation that is not linearized.
+    fn advance(&mut self) {
+        while let Some(&event) = self.window.events.get(self.at.event) {
+            match event {
+                Event::Call(operation) if self.window.is_unanswered(operation) => {
+                    self.unanswered.call(self.window.slots[operation as usize]);
+                }
+                Event::Call(operation) => self.put(operation),
+                Event::Return(operation) => {
+                    let slot = self.window.slots[operation as usize];
+                    if !self.at.linearized.contains(slot) {
+                        return;
+                    }
+                    self.at.linearized.remove(slot);
+                    self.open.slots.remove(slot);
+                }
+            }
+            self.at.event += 1;
+        }
+    }
+
+    fn put(&mut self, operation: u32) {
+        let slot = self.window.slots[operation as usize];
+        self.open.slots.insert(slot);
+        self.open.holder[slot as usize] = operation;
+    }
+
+    /// Reduction 1; true when the blocking return may have moved.
+    fn linearize_eagerly(&mut self) -> bool {
+        let before = self.order.len();
+        let linearized = self.at.linearized.clone();
+        let Search { open, window, transitions, order, steps, rules, at, .. } = self;
+        let mut done = linearized.clone();
+        open.slots.for_each_not_in(&linearized, |slot| {
+            let operation = open.holder[slot as usize];
+            let class = window.classes[operation as usize];
+            if may_go_at_once(rules.eager, transitions, at.state, class, steps) {
+                done.insert(slot);
+                order.push(operation);
+            }
+        });
+        self.at.linearized = done;
+        let is_any = self.order.len() > before;
+        if is_any {
+            self.at.in_a_row = 0;
+        }
+        is_any
+    }
+
+    /// Reduction 2: one open operation of each class, the one with the earliest return.
+    fn list_candidates(&mut self) {
+        self.candidates.configurations += 1;
+        let first = self.candidates.list.len();
+        let Search { open, window, transitions, at, candidates: Candidates { list: candidates, .. }, .. } =
+            self;
+        open.slots.for_each_not_in(&at.linearized, |slot| {
+            let operation = open.holder[slot as usize];
+            if !transitions.is_read_only(window.classes[operation as usize]) {
+                candidates.push(operation);
+            }
+        });
+        let deadline = |operation: &u32| self.window.deadlines[*operation as usize];
+        match self.rules.representative {
+            Representative::EarliestReturn => candidates[first..].sort_unstable_by_key(deadline),
+            #[cfg(test)]
+            Representative::EarliestCall => candidates[first..].sort_unstable(),
+        }
+        let mut kept = first;
+        for place in first..candidates.len() {
+            let class = self.window.classes[candidates[place] as usize] as usize;
+            if std::mem::replace(&mut self.candidates.offered[class], self.candidates.configurations)
+                != self.candidates.configurations
+            {
+                candidates[kept] = candidates[place];
+                kept += 1;
+            }
+        }
+        candidates.truncate(kept);
+        if self.rules.sequence == Sequence::EarliestCall {
+            if self.may_take_unanswered() {
+                self.list_unanswered();
+            }
+            self.candidates.list[first..].sort_unstable();
+        }
+    }
+
+    /// The next one of each kind of operations without an answer.
+    fn list_unanswered(&mut self) {
+        let Search { unanswered, window, candidates, .. } = self;
+        candidates
+            .list
+            .extend(unanswered.kinds().map(|kind| window.kinds.operation(kind, unanswered.next(kind))));
+    }
+
+    /// What the last frame tries next.
+    fn next_candidate(&mut self) -> Option<u32> {
+        let frame = self.frames.last_mut()?;
+        if frame.next == self.candidates.list.len() && std::mem::take(&mut frame.is_incomplete) {
+            self.return_to_last();
+            self.list_unanswered();
+        }
+        self.candidates.list.get(self.frames.last()?.next).copied()
+    }
+}
+
+impl<K: Mask + Send> AnySearch for Search<'_, K> {
+    /// The search branches here: it tries the next candidate of the last frame, and backtracks when none is left.
+    fn run(&mut self, steps: u64) -> Outcome {
+        let end = self.steps.saturating_add(steps);
+        while self.steps < end {
+            if self.frames.is_empty() {
+                if !self.begin() {
+                    return Outcome::Exhausted;
+                }
+                if self.enter() {
+                    return Outcome::Found;
+                }
+                continue;
+            }
+            let Some(operation) = self.next_candidate() else {
+                self.leave();
+                continue;
+            };
+            let frame = self.frames.last_mut().expect("it has a candidate");
+            self.steps += 1;
+            let step =
+                self.transitions.step(frame.at.state, self.window.classes[operation as usize], frame.branch);
+            (frame.next, frame.branch) = match step {
+                Some((_, More::Yes)) => (frame.next, frame.branch + 1),
+                _ => (frame.next + 1, 0),
+            };
+            if let Some((state, _)) = step {
+                self.return_to_last();
+                self.linearize(operation, state);
+                if self.enter() {
+                    return Outcome::Found;
+                }
+                if self.transitions.states() > self.stages.most_states {
+                    self.give_up_stage();
+                }
+            }
+        }
+        Outcome::OutOfSteps
+    }
+
+    /// The operation at the latest return that the search could not get past. After an exhaustive search that
+    /// is the earliest moment at which no linearization was left.
+    fn stuck(&self) -> Option<u32> {
+        match self.window.events.get(self.furthest.event) {
+            Some(&Event::Return(operation)) => Some(operation),
+            _ => None,
+        }
+    }
+
+    /// The states in which the stuck operation was tried, a few of them.
+    fn states_when_stuck(&self) -> Vec<String> {
+        self.furthest.states.iter().map(|&state| self.transitions.describe(state)).collect()
+    }
+
+    /// An estimate of what it holds.
+    fn bytes(&self) -> usize {
+        self.seen.bytes()
+            + self.transitions.bytes()
+            + self.unanswered.bytes()
+            + self.frames.capacity() * size_of::<Frame<K>>()
+            + (self.order.capacity() + self.candidates.list.capacity()) * 4
+    }
+
+    fn order(&self) -> Vec<u32> {
+        self.order.clone()
+    }
+
+    fn steps(&self) -> u64 {
+        self.steps
+    }
+}
+
+fn may_go_at_once(
+    eager: Eager,
+    transitions: &mut Transitions<'_>,
+    state: u32,
+    class: u32,
+    steps: &mut u64,
+) -> bool {
+    let eligible = match eager {
+        Eager::Reads => transitions.is_read_only(class),
+        #[cfg(test)]
+        Eager::UnchangedHere => true,
+    };
+    *steps += u64::from(eligible);
+    eligible && matches!(transitions.step(state, class, 0), Some((next, _)) if next == state)
+}
+
+impl Furthest {
+    /// More than a few states explain nothing.
+    const STATES: usize = 8;
+
+    fn reached(&mut self, event: usize, state: u32) {
+        if event > self.event {
+            (self.event, self.states) = (event, Vec::new());
+        }
+        if event == self.event && self.states.len() < Self::STATES && !self.states.contains(&state) {
+            self.states.push(state);
+        }
+    }
+}

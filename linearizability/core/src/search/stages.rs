@@ -1,0 +1,81 @@
+//! In which sequence a search tries things, and what it leaves out at first.
+use crate::search::seen::Memory;
+
+/// Which candidate is tried first. No sequence is best for all histories.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sequence {
+    /// The operation that returned first. One without an answer is tried only where no other leads on.
+    EarliestReturn,
+    /// The operation that was called first, answered or not: most operations take place soon after their calls.
+    EarliestCall,
+    /// As `EarliestReturn`, but nothing is left out at first. A search that goes on after it found an order reaches every
+    /// state in which the object can be at the end.
+    Exhaustive,
+}
+
+/// What a search tries of the operations without an answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    /// At most so many of them one after the other, and a configuration is not entered again with fewer of them used.
+    InARow(u32),
+    /// Each as often as one likes, unless that leads to ever new states.
+    Unlimited,
+    /// All that is possible, in the sequence of calls. An operation may take place where it changes nothing, and be out of the
+    /// way: a transfer that is not covered, say. So few are left at any time, and it is these that are remembered.
+    InTurn,
+    /// All that is possible, but no configuration is entered again with more of them used.
+    Everything,
+}
+
+/// Whether so few operations have no answer that nothing need be left out at first: all that is possible with them is soon tried.
+pub(crate) fn are_few(unanswered: usize) -> bool {
+    unanswered <= 20
+}
+
+impl Stage {
+    pub(crate) fn memory(self) -> Memory {
+        match self {
+            Stage::InARow(_) | Stage::Unlimited => Memory::Alike,
+            Stage::InTurn => Memory::Left,
+            Stage::Everything => Memory::Fewest,
+        }
+    }
+}
+
+impl Sequence {
+    fn stages(self, unanswered: usize) -> &'static [Stage] {
+        match self {
+            Sequence::EarliestReturn if are_few(unanswered) => &[Stage::Everything],
+            Sequence::EarliestReturn => {
+                &[Stage::InARow(1), Stage::Unlimited, Stage::InARow(4), Stage::Everything]
+            }
+            Sequence::EarliestCall => &[Stage::InTurn],
+            Sequence::Exhaustive => &[Stage::Everything],
+        }
+    }
+}
+
+/// How far a search has come through its stages.
+pub(super) struct Stages {
+    pub(super) current: Stage,
+    left: &'static [Stage],
+    /// Whether the current stage has left out something that may lead to an order.
+    pub(super) is_held_back: bool,
+    /// The current stage is given up when the model has more states than this.
+    pub(super) most_states: usize,
+}
+
+impl Stages {
+    pub(super) fn new(sequence: Sequence, unanswered: usize) -> Self {
+        let left = sequence.stages(unanswered);
+        Stages { current: Stage::Everything, left, is_held_back: true, most_states: usize::MAX }
+    }
+
+    /// Moves to the next stage, if the current one left anything out. The model has reached so many `states`.
+    pub(super) fn advance(&mut self, states: usize) -> Option<Stage> {
+        let (&current, left) = self.left.split_first().filter(|_| self.is_held_back)?;
+        let most_states = if current == Stage::Unlimited { 2 * states + 1_000 } else { usize::MAX };
+        *self = Stages { current, left, is_held_back: false, most_states };
+        Some(current)
+    }
+}

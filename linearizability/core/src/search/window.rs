@@ -1,0 +1,177 @@
+//! The operations of one object on a line of events, each with a slot while it is open.
+//!
+//! A search needs to know which operations are linearized; of those, the ones that have returned are all
+//! linearized or the search is stuck, so that it is enough to say which *open* ones are. Slots number the
+//! open operations, and the set is a word whatever the length of the history.
+
+/// When one operation was called and returned.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Interval {
+    pub(crate) call: u64,
+    /// `None`: open for ever.
+    pub(crate) returned: Option<u64>,
+    /// Operations of one class are interchangeable.
+    pub(crate) class: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Event {
+    Call(u32),
+    Return(u32),
+}
+
+/// Operations are numbered as the intervals that the window was made from, which are in the order of their calls.
+#[derive(Clone, Debug)]
+pub(crate) struct Window {
+    /// In time; at equal times calls come first, so that touching operations are concurrent. An operation
+    /// without an answer has no return event.
+    pub(crate) events: Vec<Event>,
+    /// The slot of an operation that returned; of one without an answer, its number among the kinds of them.
+    pub(crate) slots: Vec<u32>,
+    pub(crate) classes: Vec<u32>,
+    /// How early it returns among all; operations that never return come last, in the order of their calls.
+    pub(crate) deadlines: Vec<u32>,
+    /// How many operations returned.
+    returned: u32,
+    pub(crate) slot_count: usize,
+    pub(crate) kinds: Kinds,
+}
+
+/// The operations without an answer, by their classes.
+///
+/// They stay open for ever, so a slot for each would make the set of open operations as long as the history. Those of
+/// one class are interchangeable: it is enough to count how many of them were called, and how many took place.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Kinds {
+    /// Those of kind `k` stand from `starts[k]` on, in the order of their calls.
+    starts: Vec<u32>,
+    operations: Vec<u32>,
+}
+
+impl Kinds {
+    pub(crate) fn count(&self) -> usize {
+        self.starts.len()
+    }
+
+    /// How many operations there are of all kinds.
+    pub(crate) fn operations(&self) -> usize {
+        self.operations.len()
+    }
+
+    /// The set of the first operations of each kind, `counts` of them, if it fits a word. As those of a kind take place in the order
+    /// of their calls, one set is within another if it has no more of any kind.
+    pub(crate) fn set(&self, counts: &[u32]) -> u64 {
+        let of_kind = |(start, count): (&u32, &u32)| ((1 << count) - 1) << start;
+        self.starts.iter().zip(counts).map(of_kind).sum()
+    }
+
+    /// Operation `number` of a kind, counted from 0.
+    pub(crate) fn operation(&self, kind: u32, number: u32) -> u32 {
+        self.operations[(self.starts[kind as usize] + number) as usize]
+    }
+}
+
+impl Window {
+    pub(crate) fn new(intervals: &[Interval]) -> Self {
+        let events = events_of(intervals);
+        let mut window = Window {
+            slots: vec![0; intervals.len()],
+            classes: intervals.iter().map(|interval| interval.class).collect(),
+            deadlines: vec![0; intervals.len()],
+            returned: 0,
+            slot_count: 0,
+            kinds: Kinds::default(),
+            events,
+        };
+        window.assign_slots(intervals);
+        window.sort_into_kinds(intervals);
+        window
+    }
+
+    /// Whether an operation never got an answer.
+    pub(crate) fn is_unanswered(&self, operation: u32) -> bool {
+        self.deadlines[operation as usize] >= self.returned
+    }
+
+    fn assign_slots(&mut self, intervals: &[Interval]) {
+        let mut free = std::collections::BinaryHeap::new();
+        let mut used = 0;
+        for &event in &self.events {
+            match event {
+                Event::Call(operation) if intervals[operation as usize].returned.is_some() => {
+                    let std::cmp::Reverse(slot) = free.pop().unwrap_or_else(|| {
+                        used += 1;
+                        std::cmp::Reverse(used - 1)
+                    });
+                    self.slots[operation as usize] = slot;
+                }
+                Event::Call(_) => {}
+                Event::Return(operation) => {
+                    free.push(std::cmp::Reverse(self.slots[operation as usize]));
+                    self.deadlines[operation as usize] = self.returned;
+                    self.returned += 1;
+                }
+            }
+        }
+        self.slot_count = used as usize;
+    }
+
+    fn sort_into_kinds(&mut self, intervals: &[Interval]) {
+        if self.returned as usize == intervals.len() {
+            return;
+        }
+        let classes = intervals.iter().map(|interval| interval.class + 1).max().unwrap_or(0);
+        let mut kind_of_class = vec![u32::MAX; classes as usize];
+        let mut sizes = Vec::new();
+        let mut unanswered = Vec::new();
+        let calls = self.events.iter().filter_map(|event| match *event {
+            Event::Call(operation) => Some(operation),
+            Event::Return(_) => None,
+        });
+        for operation in calls.filter(|&operation| intervals[operation as usize].returned.is_none()) {
+            let kind = &mut kind_of_class[intervals[operation as usize].class as usize];
+            if *kind == u32::MAX {
+                *kind = sizes.len() as u32;
+                sizes.push(0);
+            }
+            sizes[*kind as usize] += 1;
+            self.slots[operation as usize] = *kind;
+            self.deadlines[operation as usize] = self.returned + unanswered.len() as u32;
+            unanswered.push(operation);
+        }
+        let mut end = 0;
+        let mut next = Vec::with_capacity(sizes.len());
+        for size in sizes {
+            next.push(end);
+            end += size;
+        }
+        self.kinds = Kinds { starts: next.clone(), operations: vec![0; unanswered.len()] };
+        for operation in unanswered {
+            let place = &mut next[self.slots[operation as usize] as usize];
+            self.kinds.operations[*place as usize] = operation;
+            *place += 1;
+        }
+    }
+}
+
+pub(crate) fn events_of(intervals: &[Interval]) -> Vec<Event> {
+    let operations = || 0..intervals.len() as u32;
+    let interval = |operation: &u32| &intervals[*operation as usize];
+    let mut calls = operations().collect::<Vec<_>>();
+    calls.sort_by_key(|operation| interval(operation).call);
+    let mut returns =
+        operations().filter(|operation| interval(operation).returned.is_some()).collect::<Vec<_>>();
+    returns.sort_by_key(|operation| interval(operation).returned);
+
+    let mut events = Vec::with_capacity(calls.len() + returns.len());
+    let mut calls = calls.into_iter().peekable();
+    for operation in returns {
+        let returned = interval(&operation).returned;
+        while let Some(call) = calls.next_if(|call| Some(interval(call).call) <= returned) {
+            events.push(Event::Call(call));
+        }
+        events.push(Event::Return(operation));
+    }
+    events.extend(calls.map(Event::Call));
+    events
+}

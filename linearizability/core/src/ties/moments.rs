@@ -1,0 +1,184 @@
+//! Moments at which clients are answered and call again, and a clock on which such a moment has a length.
+use crate::{
+    generate::Random,
+    hash::{FastMap, FastSet},
+    history::{Clock, Span},
+};
+
+/// A client is answered and calls again, at one moment.
+#[derive(Clone, Copy, Debug)]
+struct Turn {
+    client: u64,
+    /// The operation that is answered, and the one that is called.
+    answered: usize,
+    called: usize,
+}
+
+/// The turns of a moment, each client's in its order.
+#[derive(Debug)]
+struct Moment {
+    at: u64,
+    turns: Vec<Turn>,
+    /// Whether several clients have turns at this moment.
+    is_shared: bool,
+}
+
+/// The order of the turns at a moment that several clients share. At other moments, the client's turns come one after the other.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Plan {
+    /// The first turns of all clients come together, then their second ones, and so on.
+    InStep,
+    /// It has no length, and its ties are ignored.
+    Ignored,
+    /// Each turn has a place of its own.
+    InOrder(Vec<u64>),
+}
+
+pub(super) struct Moments {
+    spans: Vec<Span>,
+    /// The moments, in the order of time.
+    moments: Vec<Moment>,
+}
+
+impl Moments {
+    pub(super) fn new(spans: Vec<Span>) -> Self {
+        let mut in_turn = (0..spans.len()).collect::<Vec<_>>();
+        let turn = |&number: &usize| spans[number].turn(number);
+        if !in_turn.is_sorted_by_key(turn) {
+            in_turn.sort_unstable_by_key(turn);
+        }
+        let mut latest = FastMap::<u64, usize>::default();
+        let mut turns: Vec<(u64, Turn)> = Vec::new();
+        for called in in_turn {
+            let Span { client, call, .. } = spans[called];
+            if let Some(answered) = latest.insert(client, called)
+                && spans[answered].returned == call
+            {
+                turns.push((call, Turn { client, answered, called }));
+            }
+        }
+        // They are in the order of their calls.
+        let moment = |turns: &[(u64, Turn)]| Moment {
+            at: turns[0].0,
+            turns: turns.iter().map(|&(_, turn)| turn).collect(),
+            is_shared: turns.iter().any(|(_, turn)| turn.client != turns[0].1.client),
+        };
+        let moments = turns.chunk_by(|(one, _), (next, _)| one == next).map(moment).collect();
+        Moments { spans, moments }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.moments.len()
+    }
+
+    pub(super) fn operations(&self) -> usize {
+        self.spans.len()
+    }
+
+    pub(super) fn is_any_shared(&self) -> bool {
+        self.moments.iter().any(|moment| moment.is_shared)
+    }
+
+    /// A new call and return for each operation; none if there is no room for that before the end of time.
+    pub(super) fn stretched(&self, plans: &[Plan]) -> Option<(Vec<(u64, u64)>, Clock)> {
+        // Where within its moment each operation is called and returns: from its beginning to its end, unless a turn says more.
+        let mut places = vec![(0, u64::MAX); self.spans.len()];
+        let mut lengths = Vec::new();
+        for (moment, plan) in self.moments.iter().zip(plans) {
+            let mut length = 0;
+            for (turn, place) in moment.turns.iter().zip(moment.places(plan)) {
+                (places[turn.answered].1, places[turn.called].0) = (place, place + 1);
+                length = length.max(place + 1);
+            }
+            lengths.push((moment.at, length));
+        }
+        let clock = Clock::new(&self.spans, &lengths)?;
+        let times = self.spans.iter().zip(places).map(|(span, (called, answered))| {
+            let returned = match span.returned {
+                u64::MAX => u64::MAX,
+                returned => clock.stretched(returned, answered),
+            };
+            (clock.stretched(span.call, called), returned)
+        });
+        Some((times.collect(), clock))
+    }
+
+    /// The moments at which an order has a client's operations the wrong way round.
+    pub(super) fn exchanged(&self, places: &[u64]) -> Vec<usize> {
+        let is_exchanged = |turn: &Turn| places[turn.called] < places[turn.answered];
+        (0..self.moments.len())
+            .filter(|&moment| self.moments[moment].turns.iter().any(is_exchanged))
+            .collect()
+    }
+
+    /// A plan for a moment that is as near to an order as possible. If the order has a client's next call before its answer, both get one
+    /// place: that of the call, in the second attempt that of the answer, then the middle, and in later attempts a random one.
+    pub(super) fn near(&self, moment: usize, places: &[u64], attempt: u32) -> Plan {
+        let Moment { at, turns, .. } = &self.moments[moment];
+        let mut random = Random::new(at ^ u64::from(attempt) << 48);
+        let mut latest = FastMap::<u64, u64>::default();
+        let mut keys = Vec::with_capacity(turns.len());
+        for (number, turn) in turns.iter().enumerate() {
+            let answered = places[turn.answered];
+            // An operation that is missing from the order did not take place, so its call can come right after the answer.
+            let called = Some(places[turn.called]).filter(|&place| place < u64::MAX).unwrap_or(answered);
+            let key = match attempt {
+                _ if answered <= called => answered + called,
+                0 | 1 => 2 * called,
+                2 => 2 * answered,
+                3 => answered + called,
+                _ => random.below(2 * places.len() as u64),
+            };
+            let own = latest.entry(turn.client).or_default();
+            *own = key.max(*own);
+            keys.push((*own, number));
+        }
+        keys.sort_unstable();
+        let mut order = vec![0; turns.len()];
+        (0..).zip(keys).for_each(|(place, (_, number))| order[number] = place);
+        Plan::InOrder(order)
+    }
+
+    /// The shared moments at which one of these operations is answered or called in turn.
+    pub(super) fn shared_by(&self, operations: &[usize]) -> Vec<usize> {
+        let numbers = operations.iter().copied().collect::<FastSet<_>>();
+        let takes_part = |turn: &Turn| numbers.contains(&turn.answered) || numbers.contains(&turn.called);
+        let times =
+            operations.iter().flat_map(|&number| [self.spans[number].call, self.spans[number].returned]);
+        let moments = times.filter_map(|at| self.moments.binary_search_by_key(&at, |moment| moment.at).ok());
+        let mut moments = moments.collect::<Vec<_>>();
+        moments.sort_unstable();
+        moments.dedup();
+        moments.retain(|&moment| {
+            let Moment { turns, is_shared, .. } = &self.moments[moment];
+            *is_shared && turns.iter().any(takes_part)
+        });
+        moments
+    }
+}
+
+impl Moment {
+    /// Where each turn has its place; none if they are ignored.
+    fn places(&self, plan: &Plan) -> Vec<u64> {
+        match plan {
+            Plan::InOrder(places) if self.is_shared => places.clone(),
+            Plan::Ignored if self.is_shared => Vec::new(),
+            _ => {
+                let mut next = FastMap::<u64, u64>::default();
+                let place = |turn: &Turn| {
+                    let next = next.entry(turn.client).or_default();
+                    *next += 1;
+                    *next - 1
+                };
+                self.turns.iter().map(place).collect()
+            }
+        }
+    }
+}
+
+/// Where each operation stands in an order; `u64::MAX` if it did not take place.
+pub(super) fn places(order: &[usize], operations: usize) -> Vec<u64> {
+    let mut places = vec![u64::MAX; operations];
+    (0..).zip(order).for_each(|(place, &number)| places[number] = place);
+    places
+}

@@ -1,0 +1,154 @@
+//! The accounts of a bank: how many there are, and what they start with.
+use std::collections::BTreeSet;
+
+use super::{HistoryBuilder, Start};
+use crate::{
+    HistoryError, Op, Operation, Output, Return, Value,
+    format::{accounts::numbered, edn::brief},
+};
+
+/// The number of reads that are asked what the accounts started with.
+const READS: usize = 200;
+/// A read says too little if more transfers than these may have taken place before it or not.
+const OPEN: usize = 10;
+
+/// A transfer that may have taken place.
+struct Transfer {
+    call: u64,
+    /// `None`: nobody heard its outcome.
+    end: Option<u64>,
+    from: usize,
+    to: usize,
+    amount: i64,
+}
+
+/// Returns the balances that the accounts may have started with, according to a read that was called then, after these transfers had begun.
+fn starts<'t>(
+    accounts: usize,
+    values: &[Value],
+    begun: impl Iterator<Item = &'t Transfer>,
+    call: u64,
+) -> Option<BTreeSet<Vec<i64>>> {
+    let mut balances = vec![0; accounts];
+    for (balance, value) in balances.iter_mut().zip(values) {
+        if let Value::Number(value) = value {
+            *balance = *value;
+        }
+    }
+    let take_back = |balances: &mut Vec<i64>, Transfer { from, to, amount, .. }: &Transfer| {
+        balances[*from] += amount;
+        balances[*to] -= amount;
+    };
+    let mut open = Vec::new();
+    for transfer in begun {
+        // Equal times are concurrent.
+        match transfer.end.is_some_and(|end| end < call) {
+            true => take_back(&mut balances, transfer),
+            false => open.push(transfer),
+        }
+    }
+    let mut starts = BTreeSet::from([balances]);
+    for transfer in (open.len() <= OPEN).then_some(open)? {
+        let mut others: Vec<Vec<i64>> = starts.iter().cloned().collect();
+        others.iter_mut().for_each(|balances| take_back(balances, transfer));
+        starts.extend(others);
+    }
+    Some(starts)
+}
+
+impl HistoryBuilder {
+    /// Each account of a bank may start with something else.
+    pub(super) fn take_balances(&mut self) -> Result<(), HistoryError> {
+        let Some(Value::Text(text)) = &self.history.initial else { return Ok(()) };
+        let accounts = self.history.accounts;
+        let balances = numbered(text, accounts).ok_or_else(|| HistoryError::Start {
+            reason: format!(
+                "{} has no balance for each of the {accounts} accounts, which are counted from 0; give one for each",
+                brief(text)
+            ),
+        })?;
+        self.history.start = Start::Balances(balances.into());
+        self.history.initial = None;
+        Ok(())
+    }
+
+    /// Finds the initial balances of a bank that may start with anything. The first reads show them, but for the transfers that were
+    /// under way meanwhile, or whose outcome nobody heard: any of those may have taken place before the read.
+    pub(super) fn find_balances(&mut self) {
+        let packed = &self.history.operations;
+        // Each of several banks starts with something else.
+        let is_one = packed.windows(2).all(|pair| pair[0].key == pair[1].key);
+        if self.history.start != Start::Open || !is_one {
+            return;
+        }
+        let (mut reads, mut transfers) = (Vec::new(), Vec::new());
+        for Operation { op, call, returned, .. } in self.history.operations() {
+            match (op, returned) {
+                (Op::Transfer { from, to, amount }, returned) => {
+                    let end = returned.as_ref().map(|end| end.at);
+                    if returned.is_none_or(|end| end.output != Output::Bool(false)) {
+                        let (from, to, amount) = (from as usize, to as usize, i64::from(amount));
+                        transfers.push(Transfer { call, end, from, to, amount });
+                    }
+                }
+                (_, Some(Return { at, output: Output::Array(values) })) => reads.push((call, at, values)),
+                _ => {}
+            }
+        }
+        reads.sort_by_key(|(call, ..)| *call);
+        transfers.sort_by_key(|transfer| transfer.call);
+        let starts = reads.iter().take(READS).filter_map(|(call, end, values)| {
+            let begun = transfers.iter().take_while(|transfer| transfer.call <= *end);
+            starts(self.history.accounts, values, begun, *call)
+        });
+        let mut possible: Option<BTreeSet<Vec<i64>>> = None;
+        for starts in starts {
+            possible = Some(match possible {
+                None => starts,
+                // If the reads contradict each other, no start explains them all, and any will do to show that.
+                Some(known) if known.is_disjoint(&starts) => known.into_iter().take(1).collect(),
+                Some(known) => known.intersection(&starts).cloned().collect(),
+            });
+            if let Some(start) =
+                possible.as_ref().filter(|starts| starts.len() == 1).and_then(BTreeSet::first)
+            {
+                self.history.start = Start::Balances(start.clone().into());
+                return;
+            }
+        }
+    }
+
+    pub(super) fn count_accounts(&self) -> Result<usize, HistoryError> {
+        let history = &self.history;
+        let mut read: Option<(usize, usize)> = None;
+        let mut paid = 0;
+        for number in 0..history.len() {
+            let (line, operation) = (history.line(number), history.operation(number));
+            match (operation.op, operation.returned) {
+                (Op::Transfer { from, to, .. }, _) => paid = paid.max(from.max(to) as usize + 1),
+                (_, Some(Return { output: Output::Array(balances), .. })) => match read {
+                    Some((other, accounts)) if accounts != balances.len() => {
+                        let found = format!("{} balances", balances.len());
+                        return Err(HistoryError::Accounts { line, found, other, accounts });
+                    }
+                    _ => read = read.or(Some((line, balances.len()))),
+                },
+                _ => {}
+            }
+        }
+        let Some((other, accounts)) = read else { return Ok(paid) };
+        if paid > accounts {
+            let names =
+                |op: Op| matches!(op, Op::Transfer { from, to, .. } if from.max(to) as usize + 1 == paid);
+            let number = (0..history.len()).find(|&number| names(history.operation(number).op));
+            let line = history.line(number.expect("the maximum stands somewhere"));
+            return Err(HistoryError::Accounts {
+                line,
+                found: format!("account {}", paid - 1),
+                other,
+                accounts,
+            });
+        }
+        Ok(accounts)
+    }
+}

@@ -1,0 +1,216 @@
+//! The history format of this house, for transactions: one JSON object a line.
+//!
+//! ```text
+//! {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","y",[2,3]]],"ok":true}
+//! ```
+//!
+//! `ok` is true (committed), false (aborted) or null (unknown; `return` may then be null as well). Keys and values
+//! are numbers or strings. A committed read of null found nothing; otherwise null says that nobody knows. Registers are written with
+//! `["w","x",1]`, and a read finds one value: `["r","x",1]`.
+use std::{
+    borrow::Cow,
+    fmt,
+    io::{self, Write},
+};
+
+use serde::{
+    Deserialize, Deserializer,
+    de::{Error, IgnoredAny, SeqAccess, Visitor},
+};
+
+use super::{
+    Operation, Status, Transaction, TransactionError, TransactionHistory,
+    access::{Access, Found, Stores},
+};
+use crate::{
+    Output, Value,
+    format::{
+        edn::brief,
+        json::{Json, Natural, Who, complaint, first_object, records},
+        recorder::Clients,
+    },
+};
+
+impl TransactionHistory {
+    /// Writes the JSON lines format; the same history gives the same bytes.
+    ///
+    /// # Errors
+    /// Those of the sink.
+    pub fn write_jsonl(&self, mut sink: impl Write) -> io::Result<()> {
+        let is_list = !self.has_registers();
+        self.transactions().iter().try_for_each(|transaction| write_line(&mut sink, transaction, is_list))
+    }
+
+    /// The JSON lines format as a string.
+    pub fn to_jsonl(&self) -> String {
+        let mut bytes = Vec::new();
+        self.write_jsonl(&mut bytes).expect("a vector takes every write");
+        String::from_utf8(bytes).expect("JSON is UTF-8")
+    }
+}
+
+pub(super) fn is_recognised(text: &str) -> bool {
+    let first = first_object(text);
+    first.starts_with('{') && first.contains("\"txn\"") && !first.contains("\"process\"")
+}
+
+pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {
+    let (mut clients, mut stores) = (Clients::default(), Stores::default());
+    let mut transactions = Vec::new();
+    for (line, record) in records(text) {
+        transactions.push((parse(line, record, &mut clients, &mut stores)?, line));
+    }
+    for (transaction, _) in &mut transactions {
+        transaction.client = clients.number(transaction.client);
+    }
+    TransactionHistory::with_lines(transactions, stores.store(), &clients.names())
+}
+
+fn parse(
+    line: usize,
+    text: &str,
+    clients: &mut Clients,
+    stores: &mut Stores,
+) -> Result<Transaction, TransactionError> {
+    let parsed: Line<'_> = serde_json::from_str(text).map_err(|error| TransactionError::Syntax {
+        line,
+        column: error.column(),
+        reason: complaint(&error),
+    })?;
+    let Line { client, call, returned, txn, ok } = parsed;
+    let status = match ok {
+        Some(true) => Status::Committed,
+        Some(false) => Status::Aborted,
+        None => Status::Unknown,
+    };
+    let accesses = txn.into_iter().map(|Micro(access)| match access {
+        Access::Read { key, found: Found::Unknown } if ok == Some(true) => {
+            Access::Read { key, found: Found::Nothing }
+        }
+        access => access,
+    });
+    let operations = stores.operations(line, accesses.collect())?;
+    Ok(Transaction {
+        client: clients.who(client),
+        call: call.0,
+        returned: returned.map(|Natural(at)| at),
+        status,
+        operations,
+    })
+}
+
+/// One line. Null must be written out: a missing outcome is more likely a mistake than an unknown one.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a transaction")]
+struct Line<'a> {
+    #[serde(borrow)]
+    client: Who<'a>,
+    call: Natural,
+    #[serde(rename = "return", deserialize_with = "Option::deserialize")]
+    returned: Option<Natural>,
+    txn: Vec<Micro>,
+    #[serde(deserialize_with = "Option::deserialize")]
+    ok: Option<bool>,
+}
+
+/// `["append", key, value]`, `["w", key, value]` or `["r", key, found]`.
+struct Micro(Access);
+
+impl<'de> Deserialize<'de> for Micro {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_seq(MicroVisitor)
+    }
+}
+
+struct MicroVisitor;
+
+impl<'de> Visitor<'de> for MicroVisitor {
+    type Value = Micro;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("[\"append\", key, value] or [\"r\", key, list], or of a register [\"w\", key, value]")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Micro, A::Error> {
+        let missing = |length| A::Error::invalid_length(length, &self);
+        let function: Cow<'_, str> = parts.next_element()?.ok_or_else(|| missing(0))?;
+        if !["append", "w", "r"].contains(&&*function) {
+            let other = brief(function);
+            let reason = format_args!("unknown operation `{other}`; known are append and r, w and r");
+            return Err(A::Error::custom(reason));
+        }
+        let Scalar(key) = parts.next_element()?.ok_or_else(|| missing(1))?;
+        let access = if function == "r" {
+            let found = match parts.next_element()?.ok_or_else(|| missing(2))? {
+                Json::Null => Found::Unknown,
+                Json::Scalar(value) => Found::Value(value),
+                Json::Array(list) => Found::List(list),
+                Json::Bool(other) => {
+                    return Err(A::Error::custom(format_args!(
+                        "a read finds a list, or a number or a string, not {other}"
+                    )));
+                }
+            };
+            Access::Read { key, found }
+        } else {
+            let Scalar(value) = parts.next_element()?.ok_or_else(|| missing(2))?;
+            if function == "w" { Access::Write { key, value } } else { Access::Append { key, value } }
+        };
+        match parts.next_element::<IgnoredAny>()? {
+            None => Ok(Micro(access)),
+            Some(_) => Err(missing(4)),
+        }
+    }
+}
+
+/// A key or a value.
+struct Scalar(Value);
+
+impl<'de> Deserialize<'de> for Scalar {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        match Json::deserialize(deserializer)? {
+            Json::Scalar(value) => Ok(Scalar(value)),
+            other => {
+                let found = brief(Output::from(other));
+                Err(D::Error::custom(format_args!("a key or a value is a number or a string, not {found}")))
+            }
+        }
+    }
+}
+
+fn write_line(sink: &mut impl Write, transaction: &Transaction, is_list: bool) -> io::Result<()> {
+    let Transaction { client, call, returned, status, operations } = transaction;
+    write!(sink, "{{\"client\":{client},\"call\":{call},\"return\":")?;
+    match returned {
+        Some(at) => write!(sink, "{at}")?,
+        None => sink.write_all(b"null")?,
+    }
+    sink.write_all(b",\"txn\":[")?;
+    for (place, operation) in operations.iter().enumerate() {
+        let comma = if place == 0 { "" } else { "," };
+        match operation {
+            Operation::Append { key, value } => {
+                let function = if is_list { "append" } else { "w" };
+                write!(sink, "{comma}[\"{function}\",{key},{value}]")?;
+            }
+            Operation::Read { key, list: None } => write!(sink, "{comma}[\"r\",{key},null]")?,
+            Operation::Read { key, list: Some(found) } if !is_list => match found.last() {
+                Some(value) => write!(sink, "{comma}[\"r\",{key},{value}]")?,
+                None => write!(sink, "{comma}[\"r\",{key},null]")?,
+            },
+            Operation::Read { key, list: Some(list) } => {
+                write!(sink, "{comma}[\"r\",{key},[")?;
+                for (place, value) in list.iter().enumerate() {
+                    write!(sink, "{}{value}", if place == 0 { "" } else { "," })?;
+                }
+                sink.write_all(b"]]")?;
+            }
+        }
+    }
+    let ok = match status {
+        Status::Committed => "true",
+        Status::Aborted => "false",
+        Status::Unknown => "null",
+    };
+    writeln!(sink, "],\"ok\":{ok}}}")
+}

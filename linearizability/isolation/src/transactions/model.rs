@@ -1,0 +1,278 @@
+//! Isolation levels, what each proscribes, and the report that says which of them hold.
+use std::{fmt, str::FromStr, time::Instant};
+
+use super::{
+    Anomaly, AnomalyKind, Order, Status, TransactionHistory,
+    cycles::cycles,
+    registers,
+    versions::{List, Versions},
+};
+use crate::Options;
+
+/// How much of each other transactions may see. Each level proscribes what the one before does, and more.
+///
+/// | level | proscribes also |
+/// |---|---|
+/// | read uncommitted (PL-1) | garbage-read, duplicate-elements, G0 |
+/// | read committed (PL-2) | incompatible-order, future-read, G1a, G1b, G1c |
+/// | snapshot isolation | internal, lost-update, G-single, G-nonadjacent |
+/// | serializable (PL-3) | G2 |
+///
+/// (Adya 1999, except: snapshot isolation is the generalized one, where a snapshot may be old. Cerone & Gotsman 2016
+/// show that it allows exactly the histories whose every cycle has two `rw` in a row, and that are internally
+/// consistent; G-single alone, Adya's PL-2+, would let a long fork pass. Where list appends make more visible than
+/// Adya's histories, anomalies are placed as Elle does. So a transaction that does not see its own append, which
+/// Adya excludes from all histories, counts as internal.)
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Level {
+    /// Writes do not interleave.
+    ReadUncommitted,
+    /// And what is read was committed, and is what a transaction left.
+    ReadCommitted,
+    /// And all reads of a transaction come from one moment, and no update is lost.
+    SnapshotIsolation,
+    /// And transactions seem to run one after the other.
+    Serializable,
+}
+
+impl Level {
+    /// From the weakest to the strongest.
+    pub const ALL: [Level; 4] =
+        [Level::ReadUncommitted, Level::ReadCommitted, Level::SnapshotIsolation, Level::Serializable];
+
+    fn name(self) -> &'static str {
+        match self {
+            Level::ReadUncommitted => "read-uncommitted",
+            Level::ReadCommitted => "read-committed",
+            Level::SnapshotIsolation => "snapshot-isolation",
+            Level::Serializable => "serializable",
+        }
+    }
+}
+
+/// The weakest level that proscribes an anomaly.
+pub(super) fn least_level(kind: AnomalyKind) -> Level {
+    use AnomalyKind::*;
+    match kind {
+        GarbageRead | DuplicateElements | G0(_) => Level::ReadUncommitted,
+        IncompatibleOrder | FutureRead | G1a | G1b | G1c(_) => Level::ReadCommitted,
+        Internal | LostUpdate | GSingle(_) | GNonadjacent(_) => Level::SnapshotIsolation,
+        NoOrder(_) | G2(_) => Level::Serializable,
+    }
+}
+
+/// A level, and the order that transactions must keep besides: for cycles that use sessions or real time.
+///
+/// `serializable`, `strong-session-serializable`, `strict-serializable`; the other levels likewise, with `strong-` for
+/// real time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Model {
+    /// What transactions may see.
+    pub level: Level,
+    /// In which order they must seem to come.
+    pub order: Order,
+}
+
+impl From<Level> for Model {
+    fn from(level: Level) -> Self {
+        Model { level, order: Order::Data }
+    }
+}
+
+impl Model {
+    /// Transactions seem to run one after the other, in an order that real time allows.
+    pub const STRICT_SERIALIZABLE: Model = Model { level: Level::Serializable, order: Order::RealTime };
+
+    /// All of them, the weaker before the stronger.
+    pub fn all() -> impl Iterator<Item = Model> {
+        Level::ALL.into_iter().flat_map(|level| Order::ALL.map(|order| Model { level, order }))
+    }
+
+    /// Its name on a command line.
+    pub fn name(self) -> String {
+        match (self.order, self.level) {
+            (Order::RealTime, Level::Serializable) => "strict-serializable".to_owned(),
+            (Order::Data, level) => level.name().to_owned(),
+            (Order::Session, level) => format!("strong-session-{}", level.name()),
+            (Order::RealTime, level) => format!("strong-{}", level.name()),
+        }
+    }
+
+    /// Whether a history that has the anomaly cannot have this model.
+    pub fn proscribes(self, kind: AnomalyKind) -> bool {
+        least_level(kind) <= self.level && kind.order() <= Some(self.order)
+    }
+
+    /// Whether each history of this model has the other one, too.
+    pub fn implies(self, other: Model) -> bool {
+        self.level >= other.level && self.order >= other.order
+    }
+}
+
+impl fmt::Display for Model {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name())
+    }
+}
+
+/// There is no such model.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("no model of transactions is called `{name}`; there are {}", Model::all().map(Model::name).collect::<Vec<_>>().join(", "))]
+pub struct UnknownModel {
+    name: String,
+}
+
+impl FromStr for Model {
+    type Err = UnknownModel;
+
+    /// Strict serializability is also known as the strong one.
+    fn from_str(name: &str) -> Result<Self, UnknownModel> {
+        let name = if name == "strong-serializable" { "strict-serializable" } else { name };
+        let known = Model::all().find(|model| model.name() == name);
+        known.ok_or_else(|| UnknownModel { name: name.to_owned() })
+    }
+}
+
+/// What is known of a model and a history.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// The history has it.
+    Holds,
+    /// Nothing speaks against it, but some lists were appended to by several transactions and not read again, so that
+    /// the order of these appends is unknown; or the order of the writes to registers would take too long to find.
+    NoAnomalyFound,
+    /// The history has these anomalies, and so does not have the model.
+    Violated(Vec<AnomalyKind>),
+}
+
+impl Verdict {
+    /// It is certain that the history has the model.
+    pub fn holds(&self) -> bool {
+        *self == Verdict::Holds
+    }
+
+    /// It is certain that it does not.
+    pub fn is_violated(&self) -> bool {
+        matches!(self, Verdict::Violated(_))
+    }
+}
+
+/// What was found in a history.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Report {
+    /// One anomaly of each kind, those of single reads first. A kind with an order is there only if the same kind
+    /// with less is not.
+    pub anomalies: Vec<Anomaly>,
+    /// How many transactions took place, as far as anybody saw.
+    pub transactions: usize,
+    /// How many appends have no known order, because several transactions appended to a list that nobody read afterwards.
+    pub unordered_appends: usize,
+    /// How many such lists there are.
+    pub unordered_keys: usize,
+    /// The write cycles of transactions that are known to have committed: only those speak against read uncommitted.
+    committed_cycles: Vec<AnomalyKind>,
+    /// Of registers, what is known of each model: it does not follow from the anomalies.
+    verdicts: Option<Vec<(Model, Verdict)>>,
+}
+
+/// Finds the anomalies of a history, in time about linear in its length.
+pub fn check(history: &TransactionHistory) -> Report {
+    check_until(history, None)
+}
+
+/// Like [`check`], but what is still searched for at the deadline stays open. Only transactions on registers need a search.
+pub fn check_until(history: &TransactionHistory, deadline: Option<Instant>) -> Report {
+    let mut options = Options::default();
+    options.timeout = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+    check_within(history, &options)
+}
+
+/// Like [`check_until`], with the time and the memory of `options`.
+pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
+    if history.has_registers() {
+        return registers::check(history, &options.started());
+    }
+    let mut versions = Versions::of(history);
+    let mut anomalies = versions.anomalies_of_reads();
+    anomalies.extend(versions.lost_update());
+    let graph = versions.dependencies();
+    anomalies.extend(cycles(&versions, &graph));
+    anomalies.sort_by_key(|anomaly| anomaly.kind);
+    let committed_cycles = committed_cycles(history, &anomalies);
+    let unordered = |list: &&List<'_>| list.unread.len() > 1;
+    Report {
+        anomalies,
+        transactions: versions.live().count(),
+        unordered_appends: versions.lists.iter().filter(unordered).map(|list| list.unread_appends).sum(),
+        unordered_keys: versions.lists.iter().filter(unordered).count(),
+        committed_cycles,
+        verdicts: None,
+    }
+}
+
+fn committed_cycles(history: &TransactionHistory, anomalies: &[Anomaly]) -> Vec<AnomalyKind> {
+    let is_committed = |&number: &usize| history.transactions()[number].status == Status::Committed;
+    let found = anomalies.iter().filter(|anomaly| matches!(anomaly.kind, AnomalyKind::G0(_)));
+    if found.clone().all(|anomaly| anomaly.transactions.iter().all(is_committed)) {
+        return found.map(|anomaly| anomaly.kind).collect();
+    }
+    // Each anomaly shows one cycle of its kind. There may be others, of committed transactions alone.
+    let mut versions = Versions::of(history);
+    versions.anomalies_of_reads();
+    let versions = versions.of_the_committed();
+    let cycles = cycles(&versions, &versions.dependencies());
+    cycles.into_iter().map(|anomaly| anomaly.kind).filter(|kind| matches!(kind, AnomalyKind::G0(_))).collect()
+}
+
+impl Report {
+    /// Of registers.
+    pub(super) fn of_registers(
+        anomalies: Vec<Anomaly>,
+        transactions: usize,
+        verdicts: Vec<(Model, Verdict)>,
+    ) -> Self {
+        Report {
+            anomalies,
+            transactions,
+            unordered_appends: 0,
+            unordered_keys: 0,
+            committed_cycles: Vec::new(),
+            verdicts: Some(verdicts),
+        }
+    }
+
+    /// Whether the history has the model.
+    pub fn verdict(&self, model: Model) -> Verdict {
+        if let Some(verdicts) = &self.verdicts {
+            let known = verdicts.iter().find(|(known, _)| *known == model);
+            return known.map_or(Verdict::NoAnomalyFound, |(_, verdict)| verdict.clone());
+        }
+        let among_committed =
+            |kind: &AnomalyKind| !matches!(kind, AnomalyKind::G0(_)) || model.level > Level::ReadUncommitted;
+        let found = self.anomalies.iter().map(|anomaly| anomaly.kind).filter(among_committed);
+        let committed = self.committed_cycles.iter().copied().filter(|kind| !among_committed(kind));
+        let against = committed.chain(found);
+        let against: Vec<AnomalyKind> = against.filter(|&kind| model.proscribes(kind)).collect();
+        if !against.is_empty() {
+            return Verdict::Violated(against);
+        }
+        // If a history is serializable, any order of the unread appends that obeys the dependencies will do.
+        let is_explained = self.unordered_keys == 0
+            || model.level != Level::Serializable
+                && self.verdict(Model { level: Level::Serializable, ..model }).holds();
+        if is_explained || model.level == Level::Serializable {
+            Verdict::Holds
+        } else {
+            Verdict::NoAnomalyFound
+        }
+    }
+
+    /// The models that are not violated, without those that another one of them implies.
+    pub fn strongest(&self) -> Vec<Model> {
+        let holds: Vec<Model> = Model::all().filter(|&model| !self.verdict(model).is_violated()).collect();
+        let is_strongest =
+            |&model: &Model| !holds.iter().any(|&other| other != model && other.implies(model));
+        holds.iter().copied().filter(is_strongest).collect()
+    }
+}
