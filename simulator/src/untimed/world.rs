@@ -15,8 +15,7 @@ use super::{Action, Address};
 use crate::assertion::{inside_node, install_hook};
 use crate::sorted_map::SortedMap;
 
-/// A cluster without time. It keeps the whole contract, and emits the same steps as the simulator, so that the same observers can
-/// watch it.
+/// A cluster without time. It keeps the whole contract, and emits the same steps as the simulator, so that the same observers can watch it.
 ///
 /// All nodes are up at first. After a violation nothing happens any more.
 #[derive(Clone)]
@@ -156,8 +155,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
     }
 
-    /// This timer, if it is armed, or else the latest one with the same name. A timer may contain the number of a call, which
-    /// changes when earlier calls are removed.
+    /// This timer, if it is armed, or else the latest one with the same name. A timer may contain the number of a call, which changes when earlier calls are removed.
     pub(super) fn armed(&self, node: NodeId, timer: &N::Timer) -> Option<N::Timer> {
         let armed = &self.stations[place(node)].timers;
         if armed.get(timer).is_some() {
