@@ -34,6 +34,8 @@ pub(crate) struct Command<'a> {
     pub(crate) timeout: u64,
     /// Describes the input in error messages, which append how far the program came.
     pub(crate) place: String,
+    /// Where the input begins: so far a program has come that fails before it is given a line.
+    pub(crate) from: u64,
     pub(crate) environment: Vec<(String, String)>,
     /// Where the program runs; `None`: where the job was started.
     pub(crate) folder: Option<PathBuf>,
@@ -44,6 +46,28 @@ pub(crate) struct Command<'a> {
 impl Command<'_> {
     pub(crate) fn error(&self, how: String) -> Error {
         Error::Program { command: self.words.join(" "), place: self.place.clone(), how }
+    }
+
+    /// A hint, if this word names a file where the job was started, and none where the program runs.
+    fn left_behind(&self, word: &str) -> Option<String> {
+        let is_missing = Path::new(word).is_file() && !self.folder.as_ref()?.join(word).exists();
+        let name = Path::new(word).file_name()?.display();
+        is_missing.then(|| {
+            format!(
+                "; programs run in a folder that has only the job's files, and no {word}: with `--files {word}`, it is there as {name}"
+            )
+        })
+    }
+
+    /// A hint at what may be wrong with the arguments of a program that has failed.
+    fn suspicion(&self) -> Option<String> {
+        let arguments = self.words.get(1..)?;
+        match arguments.iter().find(|word| ["|", "||", "&&", "<", ">", ">>"].contains(&word.as_str())) {
+            Some(sign) => Some(format!(
+                "; no shell reads the command, so `{sign}` was an argument: for a shell, write `bash -o pipefail -c '…'`"
+            )),
+            None => arguments.iter().find_map(|word| self.left_behind(word)),
+        }
     }
 }
 
@@ -142,7 +166,7 @@ fn start(command: &Command<'_>, stderr: PipeWriter) -> Result<Running, Ended> {
         }
         child => child,
     };
-    let child = child.map_err(|source| not_started(program, shipped.as_deref(), source))?;
+    let child = child.map_err(|source| not_started(command, program, shipped.as_deref(), source))?;
     Ok(Running { child, path: path.to_owned() })
 }
 
@@ -157,7 +181,7 @@ fn follow(
     let program = command.words.first().map_or("", String::as_str);
     let (stdin, stdout) = (running.child.stdin.take(), running.child.stdout.take());
     let (events, happened) = mpsc::sync_channel(4);
-    let progress = Arc::new(Fed::default());
+    let progress = Arc::new(Fed { at: command.from.into(), ..Fed::default() });
     let pipe = stdin.map(|pipe| BufWriter::with_capacity(1 << 14, pipe));
     let mut stdin = Stdin { pipe, fed: progress.clone() };
     thread::spawn({
@@ -206,8 +230,9 @@ fn follow(
         let path = &running.path;
         // `env` ends so if it does not find the interpreter.
         let hint = match interpreter(path).filter(|line| status.code() == Some(127) && line.ends_with('\r')) {
-            Some(_) => windows(path),
-            None => String::new(),
+            // Not its path: a shipped program lies in a folder that is deleted with the task.
+            Some(_) => windows(program.as_ref()),
+            None => command.suspicion().unwrap_or_default(),
         };
         return Err(watch.error(format!("ended with {status}{hint}")).into());
     }
@@ -222,10 +247,10 @@ fn follow(
 }
 
 /// Adds a hint to errors that somebody who has just written a script may not understand.
-fn not_started(program: &str, shipped: Option<&Path>, source: io::Error) -> Error {
+fn not_started(command: &Command<'_>, program: &str, shipped: Option<&Path>, source: io::Error) -> Error {
     let path = shipped.unwrap_or(program.as_ref());
     let is_here = path.is_file();
-    let hint = match source.kind() {
+    let hint = command.left_behind(program).unwrap_or_else(|| match source.kind() {
         ErrorKind::NotFound if is_here => match interpreter(path) {
             Some(line) if line.ends_with('\r') => windows(program.as_ref()),
             Some(line) => format!("; its first line names a program that is not there: {line}"),
@@ -234,7 +259,7 @@ fn not_started(program: &str, shipped: Option<&Path>, source: io::Error) -> Erro
         },
         ErrorKind::PermissionDenied if is_here => format!("; `chmod +x {program}` makes it a program"),
         _ => String::new(),
-    };
+    });
     Error::NotStarted { program: program.into(), source, hint }
 }
 

@@ -83,6 +83,7 @@ impl Task<'_> {
             words,
             timeout: self.streaming.timeout,
             place,
+            from: reads.map_or(0, |piece| piece.from),
             environment: variables(self.streaming, self.plan, task, self.attempt, reads),
             folder: at.folder.clone(),
             fails_on_status: self.streaming.fails_on_status,

@@ -176,6 +176,39 @@ fn scripts_may_be_careless() {
 }
 
 #[test]
+fn advice_about_shipped_files_can_be_followed() {
+    let folder = Folder::new();
+    folder.write("text", "x\n");
+    let error = |mapper: &str| {
+        let mut job = job(mapper, "cat");
+        job.files = vec![("map".into(), folder.write("map", "#!/usr/bin/env sh\r\ncat\r\n"))];
+        stream(&job, &one_part(&folder, "text")).expect_err("it fails").to_string()
+    };
+    // Tests run in the folder of the crate.
+    for (mapper, advice) in [
+        ("map", "`sed -i 's/\\r$//' map` mends it"),
+        ("Cargo.toml", "with `--files Cargo.toml`, it is there as Cargo.toml"),
+        ("./Cargo.toml", "with `--files ./Cargo.toml`, it is there as Cargo.toml"),
+        ("cat src/lib.rs", "with `--files src/lib.rs`, it is there as lib.rs"),
+        ("false map", "exit status: 1"),
+    ] {
+        let error = error(mapper);
+        assert!(error.ends_with(advice), "{error}");
+    }
+}
+
+/// The second piece lies within the first line, so its mapper is given none.
+#[test]
+fn the_place_of_a_failure_does_not_end_before_it_begins() {
+    let folder = Folder::new();
+    folder.write("text", format!("{}\n", "x".repeat(99)));
+    let mut job = job("grep x", "cat");
+    job.splits = Splits::HADOOP;
+    let error = stream(&job, &one_part(&folder, "text")).expect_err("it finds nothing").to_string();
+    assert!(error.contains("lines from byte 50 to 50:"), "{error}");
+}
+
+#[test]
 fn programs_know_their_task() {
     let folder = Folder::new();
     folder.write("text", "x\n");

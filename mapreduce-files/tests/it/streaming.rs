@@ -93,6 +93,7 @@ fn a_program_that_fails_ends_the_job() {
         "cat",
         "Permission denied (os error 13); `chmod +x ./Cargo.toml` makes it a program",
     );
+    fails("cat | sort", "cat", "no shell reads the command, so `|` was an argument");
     fails("cat '", "cat", "a quote without an end");
     fails("cat", "", "the reducer is empty");
     fails("tr -d '\\n'", "cat", "printed a line that is too long");
