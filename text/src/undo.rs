@@ -117,7 +117,7 @@ impl Undo {
                 Change::Deleted(chars) => {
                     count += chars.len();
                     let is_missing =
-                        |(name, _): &&(ElementId, char)| text.place_of(self.latest(*name)).is_none();
+                        |(name, _): &&(ElementId, char)| text.place_of(self.latest_name(*name)).is_none();
                     let missing = chars.iter().find(is_missing);
                     missing.map_or(Ok(()), |(name, _)| Err(TextError::NoSuchElement(*name)))?;
                 }
@@ -139,7 +139,8 @@ impl Undo {
 
     /// Deletes what is left of these characters.
     fn remove(&self, text: &mut Text, names: &[ElementId], edits: &mut Vec<Edit>) -> Vec<(ElementId, char)> {
-        let indexes: Vec<usize> = names.iter().filter_map(|name| text.index_of(self.latest(*name))).collect();
+        let indexes: Vec<usize> =
+            names.iter().filter_map(|name| text.index_of(self.latest_name(*name))).collect();
         // The last ones go first, so that the other indexes stay right.
         let mut removed = Vec::new();
         for run in indexes.chunk_by(|index, next| index + 1 == *next).rev() {
@@ -159,7 +160,7 @@ impl Undo {
         chars: &[(ElementId, char)],
         edits: &mut Vec<Edit>,
     ) -> Vec<ElementId> {
-        let latest: Vec<_> = chars.iter().map(|(name, char)| (self.latest(*name), *char)).collect();
+        let latest: Vec<_> = chars.iter().map(|(name, char)| (self.latest_name(*name), *char)).collect();
         let mut inserted = Vec::new();
         // What was typed in one go, and not torn apart since, comes back in one go.
         let runs: Vec<_> =
@@ -176,7 +177,21 @@ impl Undo {
         inserted
     }
 
-    fn latest(&self, mut name: ElementId) -> ElementId {
+    /// The name that a character has now: its own, or that under which it was last brought back. So a cursor returns to its letter.
+    ///
+    /// ```
+    /// use synod_text::{ProcessId, Text, Undo};
+    ///
+    /// let (mut text, mut undo) = (Text::new(ProcessId(1)), Undo::default());
+    /// text.insert(0, "one two three")?;
+    /// let cursor = text.name_at(5).expect("it is the w");
+    /// undo.delete(&mut text, 4..8)?;
+    /// undo.undo(&mut text)?;
+    /// assert_eq!(text.place_of(cursor), Some(4)); // where the deleted word stood
+    /// assert_eq!(text.place_of(undo.latest_name(cursor)), Some(5));
+    /// # Ok::<(), synod_text::TextError>(())
+    /// ```
+    pub fn latest_name(&self, mut name: ElementId) -> ElementId {
         while let Some(new) = self.renamed.get(&name) {
             name = *new;
         }
