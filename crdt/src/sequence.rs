@@ -123,7 +123,7 @@ pub struct Sequence<V, R> {
     rule: R,
 }
 
-/// Elements compare their values as [`is_same`] does, so that a list of numbers is equal to its copy.
+/// Among the values of elements NaN is equal to NaN, so that a list of numbers is equal to its copy.
 impl<V: PartialEq, R: Eq> Eq for Sequence<V, R> {}
 
 /// An element of a sequence.

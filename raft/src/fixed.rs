@@ -1,5 +1,5 @@
 //! Raft for a cluster whose members never change: requests are the state machine's commands, and the whole log is kept.
-use core::ops::Deref;
+use core::{fmt, ops::Deref};
 
 use synod_protocol::{
     Answer, Caller, Effect, Effects, Names, Node, NodeId, Quorum, Renamed, Replicated, StateMachine,
@@ -14,10 +14,27 @@ use crate::{
 ///
 /// It reads no clock, sends nothing early or to itself, takes no snapshots, and applies entries in the step that commits them. That
 /// suits a lecture, and a node within a node that writes little.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Raft<S: StateMachine> {
     server: Server<S>,
     quorum: Quorum,
+}
+
+/// `synod replay --state` prints this, so it leaves out the fields that stay unused without further settings.
+impl<S: StateMachine> fmt::Debug for Raft<S> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Server { id, persistent, role, campaigns, commit_index, replicated, .. } = &self.server;
+        formatter
+            .debug_struct("Raft")
+            .field("id", id)
+            .field("quorum", &self.quorum)
+            .field("persistent", persistent)
+            .field("role", role)
+            .field("campaigns", campaigns)
+            .field("commit_index", commit_index)
+            .field("replicated", replicated)
+            .finish()
+    }
 }
 
 /// A node that is a [`Server`], or wraps one: what invariants and other observers need of it.

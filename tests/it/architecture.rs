@@ -24,6 +24,8 @@ enum Knows {
 use Knows::{EverythingBelowAnd, Only};
 
 const ANY: &[&str] = &["*"];
+/// Both work without `std`.
+const PURE_WITH_JSON: &[&str] = &["serde", "serde_json"];
 
 /// Every crate but the plain algorithms: one that is not here is judged as an [`ALGORITHM`], and so a new algorithm needs no line.
 const HOUSE: &[Room] = &[
@@ -55,6 +57,7 @@ const HOUSE: &[Room] = &[
     ),
     room("vector-clock", Only(&[]), &["serde"], "plain values"),
     // floor 1
+    room("raft", Only(&["protocol"]), PURE_WITH_JSON, "an algorithm, whose snapshots are JSON"),
     room("broadcast", Only(&["protocol", "vector-clock"]), &["serde"], "causal order is a vector clock"),
     room("crdt", Only(&["protocol", "vector-clock"]), &["serde"], "a CRDT's context is a vector clock"),
     room(
@@ -294,5 +297,5 @@ fn room_of(folder: &str) -> &'static Room {
 /// Does the compiler itself keep this crate from clocks, threads, sockets and files? Those of floors 0 and 1 that need nothing but
 /// serde can do without `std`.
 pub(crate) fn is_pure(folder: &str) -> bool {
-    room_of(folder).needs == ["serde"]
+    [&["serde"], PURE_WITH_JSON].contains(&room_of(folder).needs)
 }

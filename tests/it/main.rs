@@ -4,7 +4,6 @@
 mod architecture;
 mod comparison;
 mod moves;
-mod multi_paxos_disks;
 mod mutants;
 mod tidy;
 
@@ -24,6 +23,7 @@ mod composed_node;
 mod old_master;
 mod one_is_down;
 mod under_load;
+mod slow_disks;
 mod raft_spans;
 mod chain_spans;
 mod commit_spans;

@@ -96,7 +96,7 @@ fn doc() -> Result<()> {
 
 /// The small scopes are among the tests, and the large ones have a script of their own.
 fn check() -> Result<()> {
-    for scope in ["medium", "medium-votes", "medium-sessions", "medium-reads"] {
+    for scope in ["joint", "medium", "medium-votes", "medium-sessions", "medium-reads"] {
         must_hold(optimised("check raft --threads 2 --scope").arg(scope))?;
     }
     Ok(())

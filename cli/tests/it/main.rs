@@ -14,6 +14,7 @@ mod transactions;
 mod check;
 mod films;
 mod chain;
+mod raft;
 mod stories;
 mod compat;
 mod otlp;

@@ -137,8 +137,10 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
 #[test]
 fn jaeger_shows_the_votes_that_the_story_tells() {
     let here = folder("otlp-votes");
-    let output =
-        synod(&here, "run raft --seed 7 --ops 400 --sim-time 20s --whole --out run --files trace,jaeger");
+    let output = synod(
+        &here,
+        "run raft --seed 7 --ops 400 --sim-time 20s --verbose --whole --out run --files trace,jaeger",
+    );
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let story = stdout(&output);
     let text = |name: &str| fs::read_to_string(here.join("run").join(name)).expect("it was written");

@@ -34,14 +34,17 @@ fn help_has_examples_and_exit_codes() {
 #[test]
 fn the_readme_shows_a_real_run() {
     let readme = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md")).expect("a README");
-    let (_, shown) = readme.split_once("$ cargo run --release -- ").expect("a command");
+    let (_, shown) = readme.split_once("$ cargo raft ").expect("a command");
     let (command, shown) = shown.split_once('\n').expect("what it prints");
     let (shown, _) = shown.split_once("```").expect("an end");
-    let output = synod(&folder("readme"), &format!("{command} --files none"));
+    let output = synod(&folder("readme"), &format!("run raft {command} --files none"));
     let printed = stdout(&output);
     let missing: Vec<&str> =
         shown.lines().filter(|line| line.trim() != "…" && !printed.lines().any(|it| it == *line)).collect();
-    assert!(missing.is_empty(), "README.md shows {missing:#?}\n\nnow `synod {command}` prints\n{printed}");
+    assert!(
+        missing.is_empty(),
+        "README.md shows {missing:#?}\n\nnow `cargo raft {command}` prints\n{printed}"
+    );
 }
 
 #[test]
@@ -206,7 +209,7 @@ fn a_long_run_is_written_in_stretches() {
     let lines: Vec<Value> =
         trace.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect();
     let left_out: u64 = lines.iter().filter_map(|line| line["left_out"].as_u64()).sum();
-    let kept = lines.iter().filter(|line| line["what"].is_object()).count() as u64;
+    let kept = lines.iter().filter(|line| !line["what"].is_null()).count() as u64;
     let document: Value =
         serde_json::from_str(&stdout(&synod(&here, &format!("{long} --json --whole --files trace --out w"))))
             .expect("JSON");

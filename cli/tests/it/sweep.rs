@@ -190,14 +190,14 @@ fn a_sweep_follows_a_scenario_and_turns_knobs() {
         ("--set network.loss=2", "write a share: 0.1, or 10%"),
         ("--set nodes", "write KNOB=VALUE"),
         ("--set nodes=0", "nodes=0: raft needs 1 nodes at least"),
-        ("--set load.read=3", "there is no load.read; this algorithm has keys, skew, reads and values"),
+        ("--set load.read=3", "there is no load.read; this algorithm has keys, skew, reads, values, "),
         ("--set load.reads=300", "load.reads is no \"300\"; write how many of 100 calls read"),
     ] {
         let output = synod(&here, &format!("sweep raft --seeds 0..8 {line}"));
         assert_eq!(output.status.code(), Some(2), "{line}: {}", stderr(&output));
         assert!(stderr(&output).contains(said), "{line}: {}", stderr(&output));
     }
-    let output = synod(&here, "run raft --faults wipe --seed 1");
+    let output = synod(&here, "run multipaxos --faults wipe --seed 1");
     assert!(
         output.status.code() == Some(2) && stderr(&output).contains("do not join anew"),
         "{}",

@@ -1,0 +1,100 @@
+//! Raft and Multi-Paxos on disks that are slower than their election timeout, and with a leader whose disk hangs.
+use std::{any::Any, time::Duration};
+
+use synod_lab::{Simulated, multi_paxos::MultiPaxos, raft::FullRaft};
+use synod_paxos::multi::MultiPaxosEvent;
+use synod_protocol::{Answer, Effect, Node, Nodes, Observer, Step, Time, Violation, What, contract::Checker};
+use synod_raft::RaftEvent;
+use synod_simulator::{Action, Config, Fault, Moment, Scenario, Who};
+
+use crate::support::{config, node, run, size};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// When elections were begun, and when clients were answered.
+#[derive(Default)]
+struct Times {
+    elections: Vec<Duration>,
+    answers: Vec<Duration>,
+}
+
+fn begins_an_election(event: &dyn Any) -> bool {
+    matches!(event.downcast_ref(), Some(MultiPaxosEvent::Prepared { .. }))
+        || matches!(event.downcast_ref(), Some(RaftEvent::BecameCandidate { .. }))
+}
+
+impl<N: Node> Observer<N> for Times {
+    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
+        let at = step.at - Time::ZERO;
+        if step
+            .what
+            .effects()
+            .iter()
+            .any(|it| matches!(it, Effect::Event(event) if begins_an_election(event)))
+        {
+            self.elections.push(at);
+        }
+        if matches!(&step.what, What::Returned { answer, .. } if matches!(**answer, Answer::Done(_))) {
+            self.answers.push(at);
+        }
+        Ok(())
+    }
+}
+
+fn times<A: Simulated>(config: &Config) -> Times {
+    let mut observers = (Times::default(), Checker::new(node::<A>(config)));
+    assert_eq!(run::<A>(config, &mut observers).violation, None, "{}, seed {}", A::NAME, config.seed);
+    observers.0
+}
+
+fn between(times: &[Duration], from_second: u32, to_second: u32) -> usize {
+    times.iter().filter(|at| (SECOND * from_second..SECOND * to_second).contains(at)).count()
+}
+
+/// These disks take so long for a sync from second 3 to second 13.
+fn slowed<A: Simulated>(seed: u64, who: Who, sync: &str) -> Times {
+    let slow = Action::new(Fault::Disk, SECOND * 10..SECOND * 10).who(who);
+    let scenario = Scenario::new("slow disks").at(Moment::After(SECOND * 3), [slow]);
+    let mut config = config::<A>(seed, &size(3, 400, 20), &[]).with_scenario(scenario);
+    config.set_knob("disk.slow_sync", sync).expect("a knob");
+    times::<A>(&config)
+}
+
+#[test]
+fn a_leader_is_elected_on_slow_disks_and_stays() {
+    fn check<A: Simulated>(seed: u64) {
+        let mut config = config::<A>(seed, &size(5, 1_000, 25), &[]);
+        config.set_knob("disk.sync", "150ms..300ms").expect("a knob");
+        let Times { elections, answers } = times::<A>(&config);
+        assert!(between(&elections, 0, 6) > 0, "{}, seed {seed}: no election was seen", A::NAME);
+        assert_eq!(between(&elections, 6, 25), 0, "{}, seed {seed}: {elections:?}", A::NAME);
+        assert!(answers.len() > 50, "{}, seed {seed}: {} answers", A::NAME, answers.len());
+    }
+    (0..10).for_each(check::<FullRaft>);
+    (0..10).for_each(check::<MultiPaxos>);
+}
+
+#[test]
+fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow() {
+    fn check<A: Simulated>(seed: u64) {
+        for who in [Who::Favourite, Who::All] {
+            let Times { elections, answers } = slowed::<A>(seed, who, "200ms..400ms");
+            assert_eq!(between(&elections, 3, 20), 0, "{}, seed {seed}: {elections:?}", A::NAME);
+            assert!(between(&answers, 4, 13) > 10, "{}, seed {seed}: {answers:?}", A::NAME);
+        }
+    }
+    (0..3).for_each(check::<FullRaft>);
+    (0..3).for_each(check::<MultiPaxos>);
+}
+
+/// hashicorp/raft 503: heartbeats that wait for no disk keep a leader in office that can write nothing.
+#[test]
+fn a_leader_whose_disk_hangs_is_replaced() {
+    fn check<A: Simulated>(seed: u64) {
+        let Times { elections, answers } = slowed::<A>(seed, Who::Favourite, "20s..21s");
+        assert!(between(&elections, 3, 7) > 0, "{}, seed {seed}: {elections:?}", A::NAME);
+        assert!(between(&answers, 7, 13) > 20, "{}, seed {seed}: {answers:?}", A::NAME);
+    }
+    (0..3).for_each(check::<FullRaft>);
+    (0..3).for_each(check::<MultiPaxos>);
+}
