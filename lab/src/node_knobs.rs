@@ -1,6 +1,7 @@
 //! The settings of nodes on the command line: `--set node.window=8` turns `window` in the configuration of each node.
 use std::{ops::Range, time::Duration};
 
+use bytesize::ByteSize;
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, from_json};
 
@@ -67,10 +68,13 @@ fn turn(subject: &Subject, node: &mut Json, path: &str, value: &str) -> Result<(
     // One setting may need another, so only its type is checked here.
     let Err(why) = (subject.read_node)(node) else { return Ok(()) };
     // Only the node's own type knows where a text stands for a time: a setting that is null now may have times in it.
-    *field(node, path)? = with_times(value);
+    *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_times(value) };
     let due = match time(&before) {
         Some(Time::At(_)) => format!("write a time, such as {}", written(&before)),
         Some(Time::Between(_)) => format!("write a range of times, such as {}", written(&before)),
+        None if before.is_boolean() => "write true or false".to_owned(),
+        None if path.contains("bytes") => "write a size, such as 4096 or 1MiB".to_owned(),
+        None if before.is_number() => format!("write a number, such as {before}; {why}"),
         None => why,
     };
     (subject.read_node)(node).map_err(|_| format!("it takes no such value: {due}"))
@@ -87,6 +91,12 @@ fn field<'a>(node: &'a mut Json, path: &str) -> Result<&'a mut Json, String> {
             .ok_or_else(|| format!("a node has no knob {name:?} there; there are {}", known.join(", ")))?;
     }
     Ok(place)
+}
+
+/// Puts a number where a text says `1MiB`.
+fn with_size(value: Json) -> Json {
+    let size = value.as_str().and_then(|text| text.parse::<ByteSize>().ok());
+    size.map_or(value, |size| size.as_u64().into())
 }
 
 /// Puts times where texts say `2s` or `40ms..80ms`.

@@ -67,6 +67,16 @@ impl<N: Node> Copy for Interpreter<N> {}
 
 impl<N: Node> Interpreter<N> {
     pub(crate) fn operation(self, call: &ClientCall<N>) -> Option<Operation> {
+        let mut operation = self.interpret(call)?;
+        // An answer may leave open whether the call took effect, and its client calls again. A history allows a client only one open
+        // operation, so this one gets a client of its own.
+        if call.returned.is_some() && operation.returned.is_none() {
+            operation.client = call.number << 32 | u64::from(call.client.0);
+        }
+        Some(operation)
+    }
+
+    fn interpret(self, call: &ClientCall<N>) -> Option<Operation> {
         match self {
             Interpreter::Operation(operation) => operation(call),
             Interpreter::Meaning(meaning) => {
@@ -96,7 +106,7 @@ impl<N: Node> Promise<N> {
     }
 
     /// Many objects of one type are linearizable. `operation` names the object; `None` is a call that is not about any, such as one
-    /// for other servers.
+    /// for other servers. If an answer does not say whether the call took effect, the operation is left without one.
     pub const fn objects(data_type: DataType, operation: fn(&ClientCall<N>) -> Option<Operation>) -> Self {
         Promise(Kind::Objects { data_type: Some(data_type), operation: Interpreter::Operation(operation) })
     }

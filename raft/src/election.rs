@@ -296,9 +296,6 @@ impl<S: StateMachine> Server<S> {
     fn end_leadership(&self, leadership: Leadership<S::Command>, out: &mut Effects<Self>) {
         out.cancel_timer(Timer::Heartbeat);
         out.cancel_timer(Timer::CheckQuorum);
-        if self.settings.session_timeout.is_some() {
-            out.cancel_timer(Timer::Sessions);
-        }
         leadership.reads.redirect(self.leader(), out);
         if let Some(change) = leadership.change {
             change.abandon(out);

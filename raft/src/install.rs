@@ -166,6 +166,8 @@ impl<S: StateMachine> Server<S> {
         out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
         self.persistent.write(Record::Snapshot { snapshot, base: index }, out);
         self.restore(state);
+        // The snapshot may stand for an entry that let sessions expire a moment ago.
+        self.arm_session_timeout(out);
         self.adopt_members();
         self.send(leader, Body::AppendEntriesReply { round: 0, outcome: Outcome::Matched { index } }, out);
         self.answer_follower_reads(out);

@@ -86,7 +86,7 @@ pub enum Timer {
     CatchUp,
     /// The deadline of a successor.
     Transfer,
-    /// The leader lets idle sessions expire.
+    /// Runs on every server. On the leader, it lets idle sessions expire.
     Sessions,
     /// A campaign repeats its question.
     AskAgain,
@@ -107,9 +107,7 @@ impl<S: StateMachine> Node for Server<S> {
     ///
     /// Spec: Raft!Restart, RaftRejoin!Wipe · §5.2
     fn boot(id: NodeId, settings: &Settings, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
-        settings
-            .validate()
-            .unwrap_or_else(|error| panic!("two majorities intersect, and somebody is elected: {error}"));
+        settings.validate().unwrap_or_else(|error| panic!("a server boots with valid settings: {error}"));
         assert!(settings.knows(id), "{id} must be a member of its own cluster, or a spare");
         out.set_timer(Timer::Election, settings.election_timeout.clone());
         let members = Arc::new(Members::new(&settings.members, &[]));
@@ -137,6 +135,7 @@ impl<S: StateMachine> Node for Server<S> {
         }
         server.adopt_members();
         server.promise_lease(out);
+        server.arm_session_timeout(out);
         server
     }
 

@@ -3,13 +3,14 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{ClientId, Data, NodeId};
+use synod_protocol::{ClientId, NodeId};
 
 use crate::Members;
 
-/// A call. In a file, a command stands alone, without the name of its variant.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(bound = "C: Data", rename_all = "snake_case")]
+mod format;
+
+/// A call. In a readable format such as JSON, a command stands alone, without the name of its variant.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Request<C> {
     /// Makes exactly these servers the members (§6). Learners get the log, and do not vote.
@@ -17,7 +18,6 @@ pub enum Request<C> {
     /// Makes this voter the leader (dissertation §3.10).
     TransferLeadership(NodeId),
     /// A command of the state machine. Read-only ones are answered without the log.
-    #[serde(untagged)]
     Command(C),
 }
 
@@ -28,16 +28,13 @@ impl<C> From<C> for Request<C> {
 }
 
 /// The answer to a [`Request`].
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(bound = "O: Data", rename_all = "snake_case")]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Response<O> {
     /// The new members are committed. Removed servers may be shut down.
     MembersChanged,
     LeadershipTransferred,
-    #[serde(rename = "denied_by_raft")]
     Denied(Denial),
-    #[serde(untagged)]
     Output(O),
 }
 

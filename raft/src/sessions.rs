@@ -1,7 +1,8 @@
 //! Sessions expire (dissertation §6.3), or their table would grow with each client that ever wrote.
 //!
 //! All servers must drop a session at the same place of the log, so time passes by entries: once in each `session_timeout` the
-//! leader appends [`Payload::ExpireSessions`], which drops the sessions without a write since the last such entry.
+//! leader appends [`Payload::ExpireSessions`], which drops the sessions without a write since the last such entry. Every
+//! server runs that timer, from the last such entry that it applied, so that sessions expire also where leaders change more often.
 //!
 //! A client without a session may be new, or may repeat a call that took effect before its session expired. Clients are therefore
 //! numbered in the order in which they come: one number, that of the latest client that expired, tells which to refuse.
@@ -58,11 +59,10 @@ impl<S: StateMachine> Server<S> {
 
     /// Spec: RaftSessions!AppendExpiry · dissertation §6.3
     pub(crate) fn on_session_timeout(&mut self, out: &mut Effects<Self>) {
-        if !self.is_leader() {
-            return;
-        }
         self.arm_session_timeout(out);
-        if self.replicated.sessions().len() > 0 {
+        // A new leader may hold an entry of its predecessor that it has not applied. One more would drop sessions too early.
+        let knows_all = self.has_committed_in_its_term() && self.last_applied == self.commit_index;
+        if self.is_leader() && knows_all && self.replicated.sessions().len() > 0 {
             out.note(RaftEvent::AppendedExpiry {
                 term: self.current_term(),
                 index: self.log().last_index().next(),

@@ -103,6 +103,9 @@ impl Settings {
     /// What makes no sense, so that no cluster with these settings could work.
     pub fn validate(&self) -> Result<(), SettingsError> {
         self.config().validate().map_err(SettingsError::Config)?;
+        if self.heartbeat_interval.is_zero() {
+            return Err(SettingsError::HeartbeatWithoutPause);
+        }
         let mut known: BTreeSet<_> = self.members.iter().collect();
         if let Some(spare) = self.spares.iter().find(|spare| !known.insert(spare)) {
             return Err(SettingsError::SpareTwice(*spare));
@@ -174,6 +177,7 @@ impl From<Config> for Settings {
 #[non_exhaustive]
 pub enum SettingsError {
     Config(ConfigError),
+    HeartbeatWithoutPause,
     SpareTwice(NodeId),
     LimitOfZero(&'static str),
     /// The stated drift leaves a lease of this length.
@@ -184,6 +188,9 @@ impl fmt::Display for SettingsError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             SettingsError::Config(error) => error.fmt(f),
+            SettingsError::HeartbeatWithoutPause => f.write_str(
+                "heartbeat_interval must be above 0, or the leader does nothing but send heartbeats",
+            ),
             SettingsError::SpareTwice(node) => {
                 write!(f, "the spare {node} is listed twice, or is a member already")
             }

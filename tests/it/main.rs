@@ -24,6 +24,7 @@ mod old_master;
 mod one_is_down;
 mod under_load;
 mod slow_disks;
+mod job_queue;
 mod raft_spans;
 mod chain_spans;
 mod commit_spans;

@@ -15,3 +15,28 @@ fn leases_are_safe_within_their_bound_on_drift_and_caught_beyond_it() {
     assert_eq!(beyond.status.code(), Some(1), "{}{}", stdout(&beyond), stderr(&beyond));
     assert!(stdout(&beyond).contains("inearizab"), "{}", stdout(&beyond));
 }
+
+#[test]
+fn settings_are_read_as_the_manual_writes_them() {
+    let here = folder("raft-settings");
+    let run = |set: &str| {
+        synod(
+            &here,
+            &format!("run raft --seed 1 --faults none --ops 200 --sim-time 5s --files none --set {set}"),
+        )
+    };
+    assert!(stdout(&run("node.snapshot_after_bytes=1KiB")).contains("\nsnapshots "));
+    assert!(stdout(&run("load.churn=20")).contains("\ndenied "));
+    assert!(stdout(&run("node.session_timeout=100ms")).contains("\nsessions "));
+    for (set, said) in [
+        ("snapshot_after_bytes=1000", "is written node.snapshot_after_bytes"),
+        ("node.follower_reads=yes", "write true or false"),
+        ("node.max_bytes_in_flight=much", "write a size"),
+        ("node.heartbeat_interval=0ms", "heartbeat_interval must be above 0"),
+        ("node.members=[1,2,3,4,5,6,7]", "n6 is none of the 5 nodes"),
+    ] {
+        let output = run(set);
+        assert_eq!(output.status.code(), Some(2), "{set}");
+        assert!(stderr(&output).contains(said), "{set}: {}", stderr(&output));
+    }
+}

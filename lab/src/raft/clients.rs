@@ -21,11 +21,9 @@ fn operation_of(call: &ClientCall<FullNode>) -> Option<Operation> {
     let Request::Command(command) = &call.request else { return None };
     let operation = |returned| operation(call.client, command, call.called, returned);
     Some(match &call.returned {
-        None => operation(None),
         Some((at, Response::Output(output))) => operation(Some((*at, output))),
-        // A client whose session has expired does not learn whether an earlier try took effect, so the operation stays open. In a run
-        // without times that client calls again, and a history allows it only one open operation: this one gets a client of its own.
-        Some(_) => Operation { client: call.number << 32 | u64::from(call.client.0), ..operation(None) },
+        // A client whose session has expired does not learn whether an earlier try took effect, so the operation stays open.
+        _ => operation(None),
     })
 }
 

@@ -39,6 +39,11 @@ impl Algorithm for FullRaft {
 
     fn validate(settings: &Settings, nodes: u32) -> Result<(), String> {
         settings.validate().map_err(|error| error.to_string())?;
+        if let Some(absent) = settings.members.iter().find(|member| !(1..=nodes).contains(&member.0)) {
+            return Err(format!(
+                "the member {absent} is none of the {nodes} nodes: have more nodes, or leave it out"
+            ));
+        }
         has_place(nodes, |node| settings.knows(node))
     }
 }

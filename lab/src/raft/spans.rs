@@ -117,6 +117,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
                 Effect::Event(RaftEvent::BecamePreCandidate { term }) => Some(self.begin(node, term.next()?)),
                 _ => None,
             }),
+            Timer::AskAgain if self.current.contains_key(&node) => Some(self.current[&node].story.clone()),
             Timer::Heartbeat => Some(Self::heartbeats(node, N::basic_view(view).current_term)),
             _ => Some(Story::background(node, format!("timers of {node}"))),
         }
@@ -196,7 +197,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             }),
             RaftEvent::LostLeader { leader, .. } => Some(Turn::Misses { leader: *leader }),
             RaftEvent::DiskHangs { .. } => Some(Turn::Resigns { why: "has a disk that hangs" }),
-            RaftEvent::WasRemoved { .. } => Some(Turn::Resigns { why: "was removed" }),
+            RaftEvent::WasRemoved { .. } => Some(Turn::Resigns { why: "is no voter any more" }),
             RaftEvent::LostQuorum { .. } => Some(Turn::Resigns { why: "hears no majority" }),
             RaftEvent::TermAdvanced { .. } => Some(Turn::Resigns { why: "hears of a later term" }),
             _ => None,

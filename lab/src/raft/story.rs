@@ -1,8 +1,8 @@
 //! What a person is told of a run of Raft: who was elected and by whom, which leaders gave up, who the members are, and who needed a snapshot.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
-use synod_protocol::{NodeId, Nodes, Step, Time};
+use synod_protocol::{ClientId, NodeId, Nodes, Step, Time};
 use synod_raft::{Denial, Index, RaftEvent, Term};
 
 use super::EitherNode;
@@ -26,6 +26,10 @@ pub struct SummaryOf<N: EitherNode> {
     /// The entry with the latest members that were told of.
     members: Index,
     changes: u64,
+    /// Changes of members and transfers that were denied.
+    denied: u64,
+    /// The clients that were told that their session has expired.
+    expired: BTreeSet<ClientId>,
     snapshots: u64,
     installed: u64,
     lease_reads: u64,
@@ -44,6 +48,8 @@ impl<N: EitherNode> Default for SummaryOf<N> {
             waits: Waits::default(),
             members: Index::ZERO,
             changes: 0,
+            denied: 0,
+            expired: BTreeSet::new(),
             snapshots: 0,
             installed: 0,
             lease_reads: 0,
@@ -78,6 +84,11 @@ impl<N: EitherNode> SummaryOf<N> {
                 None
             }
             RaftEvent::Denied { client, why, .. } => {
+                if matches!(why, Denial::SessionExpired { .. }) {
+                    self.expired.insert(*client);
+                } else {
+                    self.denied += 1;
+                }
                 let text = format!("{node} tells {client}: {why}");
                 let is_deadline = matches!(why, Denial::NotCaughtUp(_) | Denial::TransferTimedOut(_));
                 Some(if is_deadline { Line::new(text) } else { Line::detail(text) })
@@ -170,18 +181,24 @@ impl<N: EitherNode> Summary<N> for SummaryOf<N> {
     }
 
     fn in_a_line(&self) -> String {
-        let last = self.leaders.last().map_or(Term(0), |(_, term, _)| *term);
-        let elections = format!(
-            "elections    {} won of {} begun, up to term {last}",
-            self.leaders.len(),
-            self.candidacies
-        );
+        let last = self.leaders.last().map_or(String::new(), |(_, term, _)| format!(", up to term {term}"));
+        let elections =
+            format!("elections    {} won of {} begun{last}", self.leaders.len(), self.candidacies);
         let mut lines = self.waits.below(elections, ToString::to_string);
         if self.snapshots > 0 {
             lines += &format!("\nsnapshots    {} taken, {} installed", self.snapshots, self.installed);
         }
         if self.changes > 0 {
             lines += &format!("\nmembers      changes committed: {}", self.changes);
+        }
+        if self.denied > 0 {
+            lines += &format!(
+                "\ndenied       requests for other members or another leader: {} (--verbose says why)",
+                self.denied
+            );
+        }
+        if !self.expired.is_empty() {
+            lines += &format!("\nsessions     clients that came back too late: {}", self.expired.len());
         }
         if self.lease_reads + self.follower_reads > 0 {
             lines += &format!(

@@ -13,5 +13,6 @@ mod limits;
 mod sessions;
 mod known_bugs;
 mod bad_input;
+mod formats;
 mod arbitrary_input;
 mod dialogues;

@@ -209,5 +209,7 @@ fn impossible_settings_are_refused() {
     check(|it| it.max_uncommitted_entries = Some(0), "max_uncommitted_entries");
     check(|it| it.max_uncommitted_bytes = Some(0), "max_uncommitted_bytes");
     check(|it| it.session_timeout = Some(Duration::ZERO), "session_timeout");
+    let without_pause = settings(3, |it| it.heartbeat_interval *= 0);
+    assert_eq!(without_pause.validate(), Err(SettingsError::HeartbeatWithoutPause));
     assert_eq!(settings(3, |it| it.spares.push(n(2))).validate(), Err(SettingsError::SpareTwice(n(2))));
 }

@@ -1,6 +1,6 @@
 //! Sessions expire, at the same place of every log (dissertation §6.3).
 use synod_protocol::ClientId;
-use synod_raft::{Denial, Timer};
+use synod_raft::{Denial, Request, Timer};
 
 use super::servers::*;
 use crate::cluster::{get, n, put};
@@ -87,4 +87,17 @@ fn without_sessions_an_idle_log_does_not_grow() {
     let mut cluster = led(3, usual);
     pass_timeouts(&mut cluster, 3);
     assert_eq!(cluster.terms(1), [1]);
+}
+
+#[test]
+fn sessions_expire_although_no_leader_lasts_for_a_whole_timeout() {
+    let mut cluster = with_a_session();
+    for leader in [2, 3] {
+        assert!(cluster.is_armed(leader, Timer::Sessions), "its time runs before it leads");
+        cluster.call(leader - 1, 9, leader.into(), Request::TransferLeadership(n(leader)));
+        cluster.deliver();
+        cluster.fire(leader, Timer::Sessions);
+        cluster.settle(leader);
+    }
+    (1..=3).for_each(|id| assert_eq!(clients(&cluster, id), [] as [u32; 0]));
 }
