@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use synod_film::{Camera, Film, Shown};
 use synod_lab::{
     Counterexample, Entry, Subject,
+    counterexample::{Course, nothing},
     promise::Judged,
     record::{Limit, Wanted},
     run::Run,
@@ -47,7 +48,15 @@ pub(crate) fn of_run(
     };
     (entry.record)(config, node, &header, wanted).map_err(Failure::internal)?;
     let film = camera.film().map_err(Failure::internal)?;
+    let film = film.with_origin(origin(&entry.subject, config, node));
     Ok(judged(film.held_to((entry.subject.properties)(node)), run))
+}
+
+/// A replay file from which `synod play` can make a run again.
+fn origin(subject: &Subject, config: &Config, node: &Json) -> String {
+    let (seed, nodes, node) = (Some(config.seed), config.nodes, node.clone());
+    let course = Course::Timed(Box::new(config.clone()));
+    Counterexample { seed, nodes, node, violation: nothing("a simulated run"), course }.text(subject)
 }
 
 /// Reads a recorded run. If this program knows the algorithm, the film also shows what only that can tell, such as the roles of the
@@ -73,11 +82,13 @@ fn with_verdict(film: Film) -> Film {
         (entry.subject.read_node)(&header.node_config).ok()?;
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
         let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
-        Some(((entry.subject.properties)(&header.node_config), run))
+        let origin = origin(&entry.subject, &config, &header.node_config);
+        Some(((entry.subject.properties)(&header.node_config), origin, run))
     });
-    let is_the_same = |(_, run): &(_, Run)| film.last_step().map(|step| step + 1) == Some(run.counts.steps);
+    let is_the_same =
+        |(_, _, run): &(_, _, Run)| film.last_step().map(|step| step + 1) == Some(run.counts.steps);
     match run.filter(is_the_same) {
-        Some((properties, run)) => judged(film.held_to(properties), &run),
+        Some((properties, origin, run)) => judged(film.held_to(properties).with_origin(origin), &run),
         None => film,
     }
 }

@@ -7,6 +7,7 @@ use crate::{
     interpreter::Role,
     names,
     recording::{Delivery, Kind, Packet, Recording, Step},
+    teaching::Teaching,
 };
 
 /// Steps are this far apart, in nanoseconds, so that there is room for their names. Nobody is shown a time.
@@ -67,7 +68,7 @@ impl Film {
                 recording.steps.push(if place == 0 { Step { packet, detail: name, ..step } } else { step });
             }
         }
-        Film { header, recording, verdict: Verdict::default() }
+        Film { header, recording, verdict: Verdict::default(), teaching: Teaching::default() }
     }
 }
 

@@ -1,8 +1,9 @@
 //! The data of the page: a stretch of a recording as rows of numbers, compressed.
 //!
-//! `page/data.js` reads it. It is an array of the head, the names, the values, the views, the steps and the packets; `-1` stands for
-//! "none".
+//! `page/data.js` reads it. It is an array of the head, the names, the values, the views, the steps, the packets, the slots and
+//! changes of the nodes' rows, and the captions; `-1` stands for "none".
 use std::{
+    collections::BTreeMap,
     io::{self, Write},
     ops::Range,
     sync::Arc,
@@ -10,13 +11,17 @@ use std::{
 
 use flate2::{Compression, write::GzEncoder};
 use serde::Serialize;
-use synod_protocol::Violation;
+use serde_json::{Value, json};
+use synod_protocol::{NodeId, Violation};
 use synod_telemetry::trace_file::Header;
 
 use crate::{
     Verdict,
+    holdings::{Change, Holdings},
     opening::Opening,
     recording::{Kind, Packet, Recording, Step},
+    rows::Cell,
+    teaching::Teaching,
 };
 
 /// The form of the document. The page reads this one only, because both are written by one program.
@@ -48,6 +53,9 @@ struct Head<'a> {
     left_out: Option<&'a str>,
     /// The row of the step that broke a property; -1: no step did.
     broken_at: i64,
+    lecture: bool,
+    /// The nodes that were cut off by hand: from which row, until which one if that has ended, and who.
+    cuts: Vec<(i64, Option<i64>, &'a [NodeId])>,
 }
 
 /// The entries of a pool that the document needs, with new numbers from 0.
@@ -76,13 +84,14 @@ impl Renumbered {
 pub(crate) struct About<'a> {
     pub header: &'a Header,
     pub verdict: &'a Verdict,
+    pub teaching: &'a Teaching,
     pub left_out: Option<String>,
 }
 
 /// # Errors
 /// None that is not a defect: it writes to memory.
 pub(crate) fn document(
-    About { header, verdict, left_out }: &About<'_>,
+    About { header, verdict, teaching, left_out }: &About<'_>,
     recording: &Recording,
     range: Range<usize>,
     opening: &Opening,
@@ -104,6 +113,7 @@ pub(crate) fn document(
     }
     let steps = &recording.steps[range.clone()];
     let first = steps.first().copied();
+    let row = |place: usize| place as i64 - range.start as i64;
     let head = Head {
         schema: SCHEMA,
         algorithm: &header.algorithm,
@@ -121,7 +131,9 @@ pub(crate) fn document(
         violation: verdict.violation.as_ref(),
         held: &verdict.held,
         left_out: left_out.as_deref(),
-        broken_at: verdict.step(recording).map_or(-1, |step| step as i64 - range.start as i64),
+        broken_at: verdict.step(recording).map_or(-1, row),
+        lecture: teaching.is_lecture,
+        cuts: teaching.cuts.iter().map(|cut| (row(cut.start), cut.end.map(row), &cut.nodes[..])).collect(),
         before: before.into_iter().map(|view| cut.views.place(view)).collect(),
     };
     let mut at = head.at;
@@ -169,8 +181,45 @@ pub(crate) fn document(
     serde_json::to_writer(&mut out, &rows)?;
     out.write_all(b",")?;
     serde_json::to_writer(&mut out, &packets)?;
+    out.write_all(b",")?;
+    write_holdings(&mut out, &recording.holdings, &range)?;
+    out.write_all(b",")?;
+    let captions = recording.captions.range(range.clone()).map(|(place, caption)| (row(*place), caption));
+    out.write_all(&serde_json::to_vec(&captions.collect::<Vec<_>>())?)?;
     out.write_all(b"]")?;
     out.finish()
+}
+
+/// Writes two lists: the slots, and the changes of rows in this stretch. The last change of each node before the stretch is at row -1.
+fn write_holdings(out: &mut impl Write, holdings: &Holdings, range: &Range<usize>) -> io::Result<()> {
+    let changes = &holdings.changes;
+    let [start, end] =
+        [range.start, range.end].map(|step| changes.partition_point(|it| (it.step as usize) < step));
+    let before: BTreeMap<u32, &Change> =
+        changes[..start].iter().map(|change| (change.lane, change)).collect();
+    let mut slots = Renumbered::new(holdings.slots.len());
+    let mut written = Vec::new();
+    for change in before.into_values().chain(&changes[start..end]) {
+        let rows = change.rows.iter().map(|row| {
+            (&*row.name, row.more, row.slots.iter().map(|slot| slots.place(Some(*slot))).collect::<Vec<_>>())
+        });
+        let row = (i64::from(change.step) - range.start as i64).max(-1);
+        written.push((row, change.lane, rows.collect::<Vec<_>>()));
+    }
+    let cell = |cell: &Cell| json!([cell.text, cell.status as u8, cell.of, cell.name, cell.number]);
+    let slots = slots.kept.iter().map(|slot| {
+        let slot = &holdings.slots[*slot as usize];
+        let gone = slot.gone.as_ref();
+        json!([
+            slot.cell.as_ref().map(cell),
+            gone.map(|it| cell(&it.cell)),
+            gone.is_some_and(|it| it.is_lost)
+        ])
+    });
+    // The compressor is slow with many small pieces, so each list is handed over as one.
+    out.write_all(&serde_json::to_vec(&slots.collect::<Vec<Value>>())?)?;
+    out.write_all(b",")?;
+    out.write_all(&serde_json::to_vec(&written)?)
 }
 
 struct Cut {

@@ -6,10 +6,39 @@ use std::fmt::Debug;
 use serde::Serialize;
 use synod_telemetry::trace_file::Header;
 
+use crate::rows::Row;
+
 /// Reads the steps of a trace with the types of its algorithm.
 pub trait Interpreter: Debug {
     /// Interprets a step of a node, given its line in the trace file. Steps come in order.
     fn step(&mut self, line: &[u8]) -> Interpretation;
+
+    /// What the node did in the step that was interpreted last, in words that follow its name; `None`: nothing that is worth a word.
+    fn caption(&mut self) -> Option<String> {
+        None
+    }
+
+    /// What the node holds after the step that was interpreted last; no rows if that is not known. With `None`, the film draws the lists
+    /// in the node's view.
+    fn holds(&mut self) -> Option<Vec<Row>> {
+        None
+    }
+
+    /// Says what nodes hold at moments behind a gap in the trace. The moments are in the order of their steps, and `found` takes the index
+    /// of a moment with its rows, in the same order.
+    fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
+        let _ = (moments, found);
+    }
+}
+
+/// A node right after a step of the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Moment {
+    pub step: u64,
+    /// The time of the step in nanoseconds, if the trace has the step. A run that has another time there is another run.
+    pub at: Option<u64>,
+    pub node: u32,
 }
 
 /// Finds the interpreter for a trace with this header; `None`: there is none for this algorithm.

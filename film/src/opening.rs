@@ -16,13 +16,16 @@ pub(crate) struct Opening {
     pub why: String,
 }
 
-/// The step that broke a property; else the first change of leader; else the first node that can do nothing until another one speaks; else
-/// what happened least often.
-pub(crate) fn opening(recording: &Recording, broken_at: Option<usize>) -> Opening {
+/// The step that broke a property; else, in a lecture, the cause of what follows; else the first change of leader, or of whoever leads a
+/// transaction; else the first node that can do nothing until another one speaks; else what happened least often.
+pub(crate) fn opening(recording: &Recording, broken_at: Option<usize>, is_lecture: bool) -> Opening {
     if let Some(step) = broken_at {
         return Opening { step, why: "the violation".to_owned() };
     }
-    change_of_leader(recording)
+    let cause = if is_lecture { cause(recording) } else { None };
+    cause
+        .or_else(|| change_of_leader(recording))
+        .or_else(|| takeover(recording))
         .or_else(|| first_who_waits(recording))
         .or_else(|| rarest_event(recording))
         .or_else(|| first_fault(recording))
@@ -51,6 +54,41 @@ fn change_of_leader(recording: &Recording) -> Option<Opening> {
         let is_seen = step.kind != Kind::Restated;
         if leads(name) && last.insert(role, lane).is_some_and(|former| former != lane) && is_seen {
             return Some(Opening { step: place, why: format!("the first change of {name}") });
+        }
+    }
+    None
+}
+
+/// The first crash or partition.
+fn cause(recording: &Recording) -> Option<Opening> {
+    recording.steps.iter().enumerate().find_map(|(place, step)| {
+        let what = match step.kind {
+            Kind::Crashed => format!("{} crashes", recording.lanes[step.lane? as usize]),
+            Kind::Fault => Some(recording.names.texts[step.detail as usize].to_string())
+                .filter(|fault| fault.starts_with("cut "))?,
+            _ => return None,
+        };
+        Some(Opening { step: place, why: format!("the cause: {what}") })
+    })
+}
+
+/// The first step at which a node comes to lead what another one led that is down now, such as a transaction.
+fn takeover(recording: &Recording) -> Option<Opening> {
+    let mut is_down = vec![false; recording.lanes.len()];
+    let mut leaders: HashMap<u32, usize> = HashMap::new();
+    for (place, step) in recording.steps.iter().enumerate() {
+        let Some(lane) = step.lane.map(|lane| lane as usize) else { continue };
+        is_down[lane] = step.is_end() || is_down[lane] && step.view.is_none();
+        let view = step.view.map(|view| recording.views[view as usize]);
+        let Some(led) = view.filter(|view| view.rank == Rank::Leads).and_then(|view| view.epoch) else {
+            continue;
+        };
+        let former = leaders.insert(led, lane).filter(|former| is_down[*former]);
+        if let Some(former) = former.filter(|_| step.kind != Kind::Restated) {
+            let (node, former) = (&recording.lanes[lane], &recording.lanes[former]);
+            let led = &recording.names.texts[led as usize];
+            let why = format!("the first takeover: {node} goes on with {led}, because {former} is down");
+            return Some(Opening { step: place, why });
         }
     }
     None

@@ -3,7 +3,7 @@ use std::io::{self, Write};
 
 /// The modules, each after those that it imports from. They become one script, because a page that was opened from a disk may not load
 /// modules beside it.
-const MODULES: [&str; 8] = [
+const MODULES: [&str; 10] = [
     include_str!("page/data.js"),
     include_str!("page/words.js"),
     include_str!("page/scale.js"),
@@ -11,17 +11,26 @@ const MODULES: [&str; 8] = [
     include_str!("page/picture.js"),
     include_str!("page/overview.js"),
     include_str!("page/panel.js"),
+    include_str!("page/rows.js"),
+    include_str!("page/lecture.js"),
     include_str!("page/main.js"),
 ];
 
+/// The element that has the text from which the run can be made again, as a string of JSON.
+pub(crate) const ORIGIN: &str = "<script type=\"text/plain\" id=\"origin\">";
+
 /// # Errors
 /// Those of `out`.
-pub(crate) fn write(out: &mut impl Write, data: &[u8]) -> io::Result<()> {
+pub(crate) fn write(out: &mut impl Write, data: &[u8], origin: Option<&str>) -> io::Result<()> {
     let [before, after] = [include_str!("page/page.html"), "</script>\n</body>\n</html>\n"];
     let (head, body) = before.split_once("{{style}}").expect("the page has a place for its style");
     out.write_all(head.as_bytes())?;
     out.write_all(include_str!("page/page.css").as_bytes())?;
     out.write_all(body.as_bytes())?;
+    if let Some(origin) = origin {
+        // With its `<` escaped, the text cannot end the element.
+        writeln!(out, "{ORIGIN}{}</script>", serde_json::to_string(origin)?.replace('<', "\\u003c"))?;
+    }
     // Base64 has no `<`, so the run's values cannot end the element.
     out.write_all(b"<script type=\"text/plain\" id=\"data\">")?;
     out.write_all(base64(data).as_bytes())?;

@@ -8,9 +8,11 @@ use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
 
 use crate::{
     Film, Verdict,
+    holdings::lists_in,
     interpreter::{FindInterpreter, Interpretation, Interpreter},
     line::{LeftOut, Line, What},
     recording::Recording,
+    teaching::Teaching,
     untimed,
 };
 
@@ -26,6 +28,10 @@ pub(crate) struct Reading {
     lines: u64,
     /// The number of the next step.
     expected: u64,
+    /// Whether steps were left out so far.
+    has_gap: bool,
+    /// Whether the interpreter says what nodes hold. Otherwise the lists in their views are drawn.
+    has_rows: bool,
 }
 
 impl Reading {
@@ -84,6 +90,20 @@ impl Reading {
             _ => Interpretation::default(),
         };
         recording.add(&step, told);
+        let (What::Booted { view, .. } | What::Handled { view, .. }) = step.what else { return Ok(()) };
+        let (Place::Node(node), true) = (step.place, is_there) else { return Ok(()) };
+        let place = recording.steps.len() - 1;
+        let caption = self.interpreter.as_mut().and_then(|interpreter| interpreter.caption());
+        // All nodes note the same when the run begins.
+        if let Some(caption) = caption.filter(|_| step.at.0 > 0) {
+            recording.caption(place, &format!("{node} {caption}"));
+        }
+        if self.has_rows && self.has_gap {
+            return Ok(());
+        }
+        let rows = self.interpreter.as_mut().and_then(|interpreter| interpreter.holds());
+        self.has_rows |= rows.is_some();
+        recording.holds(place, rows.unwrap_or_else(|| lists_in(view.get())));
         Ok(())
     }
 
@@ -92,6 +112,7 @@ impl Reading {
         let Some((_, recording)) = &mut self.begun else { return };
         recording.leave_out(self.expected, *left_out);
         self.expected += left_out;
+        self.has_gap = true;
         for fault in faults {
             recording.announced_meanwhile(fault);
         }
@@ -103,6 +124,9 @@ impl Reading {
                 _ => None,
             };
             recording.stands(id, view, role);
+            if let Some(view) = view.filter(|_| !self.has_rows) {
+                recording.holds(recording.steps.len() - 1, lists_in(view.get()));
+            }
         }
     }
 
@@ -119,7 +143,11 @@ impl Reading {
         if recording.is_timeless {
             untimed::redirect(&mut recording);
         }
-        Ok(Film { header, recording, verdict: Verdict::default() })
+        if let Some(interpreter) = self.interpreter.as_deref_mut().filter(|_| self.has_rows) {
+            recording.hold_after_gaps(interpreter);
+        }
+        recording.caption_faults_and_answers();
+        Ok(Film { header, recording, verdict: Verdict::default(), teaching: Teaching::default() })
     }
 }
 

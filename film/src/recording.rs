@@ -2,12 +2,19 @@
 //!
 //! Most steps of a run repeat what others say (a heartbeat, the state of an idle follower), so that a hundred thousand of them take
 //! little.
-use std::{borrow::Cow, collections::HashMap, fmt::Write, ops::Range, sync::Arc};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, HashMap},
+    fmt::Write,
+    ops::Range,
+    sync::Arc,
+};
 
 use serde_json::{Value, json, value::RawValue};
 use synod_protocol::{Loss, NodeId, PacketId, Place};
 
 use crate::{
+    holdings::Holdings,
     interpreter::{Interpretation, Rank, Role},
     line::{Effect, Input, Line, What},
     names,
@@ -133,6 +140,9 @@ pub(crate) struct Recording {
     /// JSON, as the trace has it.
     pub values: Pool,
     pub names: Pool,
+    pub holdings: Holdings,
+    /// The captions of the steps that are worth a word, by their places.
+    pub captions: BTreeMap<usize, String>,
     /// Caches: the place of each view, what each state of a node shows by itself, and the name of each message.
     places: HashMap<View, u32>,
     view_of: HashMap<u32, View>,

@@ -1,10 +1,10 @@
 //! Films: what an algorithm says of its runs beyond their traces, and the film of a counterexample.
-use std::{fmt, marker::PhantomData};
+use std::{fmt, mem};
 
 use serde_json::Value as Json;
-use synod_film::{Film, Interpretation, Interpreter};
-pub use synod_film::{Rank, Role};
-use synod_protocol::{Node, NodeId, Place, Step, What};
+pub use synod_film::{Cell, MOST_CELLS, Rank, Role, Row, Status};
+use synod_film::{Film, Interpretation, Interpreter, Moment};
+use synod_protocol::{Effect, Node, NodeId, Place, Step, What};
 use synod_simulator::from_json;
 use synod_telemetry::trace_file::Header;
 
@@ -15,6 +15,12 @@ use crate::{
     stage::GoOn,
     subject::Subject,
 };
+
+mod replicas;
+use replicas::Replicas;
+
+/// A caption tells of so many events of a step at most.
+const MOST_CAPTIONS: usize = 3;
 
 /// Says which role a node has, for the node's band in a film. An algorithm needs this only if the film cannot read the role from the
 /// state of the nodes.
@@ -33,6 +39,23 @@ impl<N: Node, F: Fn(NodeId, &N::View) -> Role> Roles<N> for F {
     }
 }
 
+/// Says what a node holds, for its rows in a film and on the stage. A closure `|node| vec![Row::list(…)]` is one.
+pub trait Holds<N: Node> {
+    /// The rows of a node as it is now. The film asks after each step of the node.
+    fn rows(&self, id: NodeId, node: &N) -> Vec<Row>;
+
+    /// Sees each step of a node before [`rows`](Holds::rows) is asked, for rows that show something which the node does not keep.
+    fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
+        let _ = (id, step);
+    }
+}
+
+impl<N: Node, F: Fn(&N) -> Vec<Row>> Holds<N> for F {
+    fn rows(&self, _: NodeId, node: &N) -> Vec<Row> {
+        self(node)
+    }
+}
+
 /// A spec, and what says which of its actions a step was.
 struct Spec<N: Node> {
     module_of: fn(&str) -> &'static str,
@@ -46,7 +69,13 @@ struct Typed<A: Simulated> {
     spec: Option<Spec<A::Node>>,
     /// What was seen of each node last.
     views: Vec<Option<<A::Node as Node>::View>>,
-    algorithm: PhantomData<A>,
+    /// `None`: the algorithm does not say what its nodes hold, or the trace does not say how they were configured.
+    replicas: Option<Replicas<A::Node>>,
+    /// The configuration of the run, as the trace has it.
+    config: Json,
+    /// The caption of the last step, and what its node holds after it.
+    caption: Option<String>,
+    rows: Vec<Row>,
 }
 
 impl<A: Simulated> fmt::Debug for Typed<A> {
@@ -55,22 +84,19 @@ impl<A: Simulated> fmt::Debug for Typed<A> {
     }
 }
 
-/// Gives the films of an algorithm without a spec the roles of its nodes; `None` if the algorithm does not name any.
-pub(crate) fn interpreter<A: Simulated>(_: &Header) -> Option<Box<dyn Interpreter>> {
-    let roles = A::roles()?;
-    let typed = Typed::<A> { roles: Some(roles), spec: None, views: Vec::new(), algorithm: PhantomData };
-    Some(Box::new(typed))
+/// For films of an algorithm without a spec.
+pub(crate) fn interpreter<A: Simulated>(header: &Header) -> Option<Box<dyn Interpreter>> {
+    Some(Box::new(Typed::<A>::new(header, None)))
 }
 
 /// For films of an algorithm whose runs are held to a spec.
-pub(crate) fn interpreter_with_spec<A: Conforms>(_: &Header) -> Option<Box<dyn Interpreter>> {
-    let spec = Some(Spec { module_of: A::module_of, actions: A::actions });
-    let typed = Typed::<A> { roles: A::roles(), spec, views: Vec::new(), algorithm: PhantomData };
-    Some(Box::new(typed))
+pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<dyn Interpreter>> {
+    Some(Box::new(Typed::<A>::new(header, Some(Spec { module_of: A::module_of, actions: A::actions }))))
 }
 
 impl<A: Simulated> Interpreter for Typed<A> {
     fn step(&mut self, line: &[u8]) -> Interpretation {
+        (self.caption, self.rows) = (None, Vec::new());
         let value = serde_json::from_slice::<Json>(line);
         let Ok(step) = value.and_then(|value| from_json::<Step<'static, A::Node>>(&value)) else {
             return Interpretation::default();
@@ -78,11 +104,63 @@ impl<A: Simulated> Interpreter for Typed<A> {
         let Place::Node(id) = step.place else { return Interpretation::default() };
         let (actions, renamed) = (self.actions(id, &step), A::renamed(&step.what));
         let role = self.roles.as_mut().and_then(|roles| roles.role(id, &step));
+        if let Some(replicas) = &mut self.replicas {
+            self.rows = replicas.step(id, &step);
+        }
+        let mut captions = Vec::new();
+        for effect in step.what.effects() {
+            if let Effect::Event(event) = effect {
+                captions.extend(A::caption(event));
+            }
+        }
+        self.caption = joined(captions);
         Interpretation { role, actions, renamed }
+    }
+
+    fn caption(&mut self) -> Option<String> {
+        self.caption.take()
+    }
+
+    fn holds(&mut self) -> Option<Vec<Row>> {
+        self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
+    }
+
+    fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
+        if let (Some(replicas), Ok(config)) = (self.replicas.take(), from_json(&self.config)) {
+            replicas::simulated_again::<A>(&config, replicas.config, moments, found);
+        }
     }
 }
 
+/// The captions of a step's events as one, which has room in a line or two.
+fn joined(mut captions: Vec<String>) -> Option<String> {
+    captions.dedup();
+    if captions.len() > MOST_CAPTIONS {
+        captions.truncate(MOST_CAPTIONS);
+        captions.push("…".to_owned());
+    }
+    (!captions.is_empty()).then(|| captions.join(", "))
+}
+
 impl<A: Simulated> Typed<A> {
+    fn new(header: &Header, spec: Option<Spec<A::Node>>) -> Self {
+        let replicas = A::holds().and_then(|holds| {
+            let config = from_json(&header.node_config).ok()?;
+            A::validate(&config, header.nodes).ok()?;
+            Some(Replicas::new(config, holds))
+        });
+        let config = header.config.clone();
+        Typed {
+            roles: A::roles(),
+            spec,
+            views: Vec::new(),
+            replicas,
+            config,
+            caption: None,
+            rows: Vec::new(),
+        }
+    }
+
     /// The actions of the spec that a step was, as `Raft!BecomeLeader`.
     fn actions(&mut self, node: NodeId, step: &Step<'_, A::Node>) -> Vec<String> {
         let Some(spec) = &self.spec else { return Vec::new() };
@@ -136,7 +214,7 @@ impl Counterexample {
         let mut trace = Vec::new();
         let (scene, _) = (subject.stage)(self, &GoOn::default(), &mut trace);
         let film = Film::interpreted(trace.as_slice(), subject.interpreter).ok()?;
-        let film = film.held_to((subject.properties)(&self.node));
+        let film = film.held_to((subject.properties)(&self.node)).with_origin(self.text(subject));
         // A run that was played by hand may violate nothing. One that depends on its times is not judged again, and keeps the violation
         // that it was found with.
         let violation = if self.needs_timing() { Some(self.violation.clone()) } else { scene.violation };

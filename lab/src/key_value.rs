@@ -12,6 +12,8 @@ use crate::{
     promise::Promise,
 };
 
+pub(crate) mod short;
+
 /// The load of clients if nobody asks for another. Half of the calls read, and most are about few of the ten keys. No value is
 /// written twice, so that a history shows which write a read saw.
 static USUAL: LazyLock<Workload> = LazyLock::new(|| Workload::new(10, Skew::Zipf, 50, Values::Unique));

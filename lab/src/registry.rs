@@ -15,10 +15,10 @@ use crate::{
     conform::Conforms,
     counterexample::search::{self, Found},
     explore::{self, Exploration, Explored, OptionError},
-    film,
+    film, lecture,
     record::{self, RecordError, Recorded, Wanted},
     run::{self, Run, RunError},
-    simulated::{Simulated, Usual, scenario, simulation},
+    simulated::{Simulated, Usual, simulation},
     subject::{Subject, drawn},
 };
 
@@ -81,7 +81,7 @@ impl Entry {
             subject: Subject::of::<A>(),
             about,
             usual: A::usual,
-            scenario: scenario::<A>,
+            scenario: lecture::scenario_or_lecture::<A>,
             run: run::run::<A>,
             record: record::record::<A>,
             shrink_trace: search::shrink_trace::<A>,

@@ -7,17 +7,19 @@ use synod_protocol::{
 };
 use synod_simulator::{
     Config, ConfigError, Counting, Disagreement, Draws, DynObserver, Fault, KnobError, Outcome, Predicates,
-    Repeat, Scenario, ScenarioError, Simulation, Sometimes, Tolerance, Vocabulary,
+    Repeat, Scenario, ScenarioError, Simulation, Site, Sometimes, Tolerance, Vocabulary,
 };
 use synod_telemetry::Narrator;
 
 use crate::{
     confirmed_reads::{CONFIRMED_READS, ConfirmedReads, ReadWatch},
     endless::Endless,
-    film::Roles,
+    film::{Holds, Roles},
+    lecture,
     load::{Load, Words},
     monitor::Clients,
     promise::Promise,
+    stage,
     summary::{Summary, Untold},
 };
 
@@ -244,6 +246,31 @@ pub trait Simulated: Algorithm {
     fn roles() -> Option<Box<dyn Roles<Self::Node>>> {
         None
     }
+
+    /// Says what a node holds, as rows of cells for the film and the stage. By default, they draw the lists in what [`Node::view`] shows.
+    ///
+    /// ```
+    /// # use synod_lab::{film::{Holds, Row}, protocol::Node};
+    /// # trait Queued: Node { fn queue(&self) -> &[u64]; }
+    /// # fn holds<Server: Queued>() -> Option<Box<dyn Holds<Server>>> {
+    /// Some(Box::new(|node: &Server| vec![Row::list("queue", node.queue())]))
+    /// # }
+    /// ```
+    fn holds() -> Option<Box<dyn Holds<Self::Node>>> {
+        None
+    }
+
+    /// Reads a request that a person typed on the stage, such as `x=1`. By default it is JSON, as in replay files.
+    ///
+    /// # Errors
+    /// The text is no request. The error has nothing but examples of requests, which the stage also shows in its empty box.
+    fn typed(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
+        stage::as_json(text, &Self::request(client, 1, &mut Draws::new(0, Site::Workload, 0, 0)))
+    }
+
+    /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By default, the node that
+    /// [faults prefer](Simulated::is_favourite) crashes and comes back.
+    const LECTURE: &'static str = lecture::CRASH;
 
     /// The events of a step that films call by another name, because their own says too little: the old name and the new one.
     fn renamed(_what: &What<'_, Self::Node>) -> &'static [(&'static str, &'static str)] {

@@ -24,6 +24,10 @@ use crate::{
 
 mod missing;
 pub use missing::Missing;
+mod typed;
+pub use typed::typed_request;
+pub(crate) use typed::{as_json, read};
+mod untimed;
 
 /// What one sees after some actions.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -53,7 +57,7 @@ pub struct Choice {
 #[derive(Clone, Debug, Default)]
 pub struct GoOn {
     pub cut_off: BTreeSet<NodeId>,
-    /// So many actions at most; 0: it does not go on.
+    /// So many actions at most; 0: it does not go on. Of a run with times, this asks for the actions of its first so many steps.
     pub most: usize,
 }
 
@@ -65,6 +69,9 @@ pub(crate) fn scene<A: Simulated>(
 ) -> (Scene, Vec<Line>) {
     let node = typed::<A>(&played.node);
     let judge = Judge::<A> { nodes: played.nodes, config: node, goes_on: false };
+    if let (Course::Timed(config), 1..) = (&played.course, go_on.most) {
+        return untimed::actions::<A>(config, judge.config(played.nodes), go_on.most as u64);
+    }
     // Only a run with times has a configuration. Whoever reads the trace tells them apart by that.
     let config = match &played.course {
         Course::Timed(config) => serde_json::to_value(config).unwrap_or_default(),

@@ -105,7 +105,7 @@ impl Subject {
             deviations: deviations::<A>,
             shrink_run: search::shrink_run::<A>,
             shrink_actions: search::shrink_actions::<A>,
-            actions: actions::read::<A>,
+            actions: stage::read::<A>,
             stage: stage::scene::<A>,
             properties: |node| read::<A>(node).map(|node| properties::<A>(&node)).unwrap_or_default(),
             interpreter: film::interpreter::<A>,

@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import Any, Self
 
 NAMES = ("chromium", "chromium-browser", "google-chrome")
-FLAGS = ("--headless", "--remote-debugging-pipe", "--no-first-run", "--hide-scrollbars")
+FLAGS = ("--headless", "--remote-debugging-pipe", "--no-first-run", "--hide-scrollbars", "--disable-background-networking")
 
 
 class Missing(Exception):
@@ -139,6 +139,16 @@ class Browser:
     def click(self, x: float, y: float) -> None:
         for kind in ("mousePressed", "mouseReleased"):
             self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+
+    def click_on(self, element: str) -> None:
+        """Clicks as a person does, so that the focus moves. The element is an expression, and may be in a frame."""
+        x, y = self.ask(
+            f"(() => {{ const it = {element}; it.scrollIntoView({{ block: 'nearest' }});"
+            "const box = it.getBoundingClientRect();"
+            "const frame = it.ownerDocument.defaultView.frameElement?.getBoundingClientRect() ?? { x: 0, y: 0 };"
+            "return [frame.x + box.x + box.width / 2, frame.y + box.y + box.height / 2]; })()"
+        )
+        self.click(x, y)
 
     def picture(self, path: Path) -> None:
         path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot")["data"]))

@@ -203,7 +203,7 @@ def check_long(browser: Browser) -> None:
         require(took < MOST_MS_A_FRAME, f"a frame takes {took:.0f} ms")
 
 
-READINGS = {
+RUNS = {
     "election": Reading(
         "an election that fails",
         "run raft --seed 7 --ops 300 --faults partition,crash --files none",

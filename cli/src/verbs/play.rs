@@ -2,15 +2,20 @@
 //! is an action of the real code.
 use std::{
     hash::{BuildHasher, RandomState},
-    io::Read,
+    io::{BufRead, Read},
     path::Path,
 };
 
-use anstream::println;
+use anstream::{eprintln, println};
 use clap::Args;
 use synod_lab::{
     Counterexample,
-    counterexample::{Course, actions::Line, nothing},
+    counterexample::{
+        Course,
+        actions::Line,
+        file::{ReplayFileError, algorithm_of},
+        nothing,
+    },
 };
 use synod_simulator::Config;
 use tiny_http::{Header, Method, Request, Response, Server};
@@ -24,24 +29,30 @@ use crate::{
 };
 
 mod stage;
+mod steps;
 use stage::{Answer, Stage};
 
 const EXAMPLES: &str = "\
 Examples:
   synod play raft                                  three servers that nobody started an election in yet
   synod play 2pc --nodes 4                         another algorithm, and a larger cluster
-  synod play synod-out/sweep-3pc/3pc-seed-2.replay.jsonl   what a sweep found: take steps back, and do otherwise";
+  synod play synod-out/sweep-3pc/3pc-seed-2.replay.jsonl   what a sweep found: take steps back, and do otherwise
+  synod play film.html --step 120                  continue from a step of a film";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct PlayArgs {
-    /// An algorithm, or a counterexample that `synod sweep`, `synod check` or `synod shrink` wrote
+    /// An algorithm, a film, or a counterexample that `synod sweep`, `synod check` or `synod shrink` wrote
     #[arg(value_name = "ALGORITHM|FILE")]
     pub what: String,
 
     /// How many nodes there are [default: 3, or what the algorithm needs]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=9), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
+
+    /// Begin after this step of the file, as its film numbers them [default: after the last one]
+    #[arg(long, value_name = "N", value_parser = whole::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
+    pub step: Option<u64>,
 
     /// The port of 127.0.0.1 at which the page is [default: a free one]
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
@@ -54,7 +65,16 @@ const MOST_BODY: u64 = 1 << 20;
 /// # Errors
 /// There is no such algorithm or file, or the port is taken.
 pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
-    let stage = Stage::new(subject_and_beginning(args)?);
+    let (subject, mut played) = subject_and_beginning(args)?;
+    let mut warning = String::new();
+    if let Some(step) = args.step {
+        (played, warning) = steps::until(subject, &played, step)
+            .map_err(|why| Failure::usage(anyhow::anyhow!("--step {step}: {why}")))?;
+    }
+    if !warning.is_empty() {
+        eprintln!("warning: {warning}");
+    }
+    let stage = Stage::new((subject, played)).telling(warning);
     let port = args.port;
     let server = Server::http(("127.0.0.1", port)).map_err(|error| {
         Failure::environment(anyhow::anyhow!(
@@ -78,6 +98,9 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
 fn subject_and_beginning(args: &PlayArgs) -> Result<(&'static synod_lab::Subject, Counterexample), Failure> {
     let usage = |why: String| Failure::usage(anyhow::anyhow!(why));
     if let Some(entry) = algorithms::find(&args.what) {
+        if args.step.is_some() {
+            return Err(usage("--step: nothing has happened yet; name a film or a replay file".to_owned()));
+        }
         let subject = &entry.subject;
         let nodes = args.nodes.unwrap_or(subject.least_nodes.max(3));
         if nodes < subject.least_nodes {
@@ -104,15 +127,51 @@ fn subject_and_beginning(args: &PlayArgs) -> Result<(&'static synod_lab::Subject
     if args.nodes.is_some() {
         return Err(usage("--nodes: a replay file says itself how many there are".to_owned()));
     }
-    let subject = &algorithm_in(file)?.subject;
-    let found = Counterexample::read(subject, &mut open(file)?, false).map_err(Failure::of_file(file))?;
-    if found.needs_timing() {
+    let (subject, found) = match origin_of_film(file)? {
+        Some(origin) => {
+            let first = origin.lines().next().unwrap_or_default();
+            let name = algorithm_of(first).map_err(Failure::of_file(file))?;
+            let entry = algorithms::find(&name).ok_or(ReplayFileError::OtherAlgorithm { found: name });
+            let subject = &entry.map_err(Failure::of_file(file))?.subject;
+            (subject, Counterexample::read(subject, &mut origin.as_bytes(), false))
+        }
+        None => {
+            let subject = &algorithm_in(file)?.subject;
+            (subject, Counterexample::read(subject, &mut open(file)?, false))
+        }
+    };
+    let found = found.map_err(Failure::of_file(file))?;
+    if found.needs_timing() && args.step.is_none() && !found.is_violated() {
+        return Err(usage(format!(
+            "{}: say from which step of this run to continue, as in --step 120; the film has a button that tells",
+            file.display()
+        )));
+    }
+    if found.needs_timing() && args.step.is_none() {
         return Err(usage(format!(
             "{}: this violation needs its times, and a stage has none; see it with `synod replay`",
             file.display()
         )));
     }
     Ok((subject, found))
+}
+
+/// The replay file within a film; `None`: the file is no page.
+fn origin_of_film(file: &Path) -> Result<Option<String>, Failure> {
+    let mut bytes = Vec::new();
+    // Whoever reads the file as a replay file reports that it cannot be read.
+    let mut input = open(file)?;
+    let is_page = input.fill_buf().is_ok_and(|first| first.starts_with(b"<"));
+    if !is_page || input.read_to_end(&mut bytes).is_err() {
+        return Ok(None);
+    }
+    let origin = synod_film::origin_in(&String::from_utf8_lossy(&bytes));
+    origin.map(Some).ok_or_else(|| {
+        Failure::usage(anyhow::anyhow!(
+            "{}: this page does not say how to make its run again; film the run anew with `synod run --html` or `synod replay --html`",
+            file.display()
+        ))
+    })
 }
 
 /// Answers only requests that have the token and come from the stage's own page.

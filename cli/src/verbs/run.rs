@@ -40,14 +40,18 @@ const WHOLE: usize = 4_000_000;
 /// The same where the spans go to a server, in which one can search.
 const WHOLE_ON_A_SERVER: usize = 40_000_000;
 
+/// A lecture has a fixed seed, so that the class sees the run that was prepared for it.
+const LECTURE_SEED: u64 = 1;
+
 /// Simulates, judges, writes the files, and prints what came of it.
 ///
 /// # Errors
 /// The command line makes no sense, or the files cannot be written. An endpoint that does not answer is told in the report.
-pub(crate) fn run(args: RunArgs) -> Result<Exit, Failure> {
+pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     let entry = args.algorithm;
     // The seed comes from the randomness of hash maps, and is short so that it is easy to type.
-    let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one("seed") % 1_000_000_000);
+    let seed = args.seed.or(args.lecture.then_some(LECTURE_SEED));
+    let seed = seed.unwrap_or_else(|| RandomState::new().hash_one("seed") % 1_000_000_000);
     let target = export::target(&args.otlp)?;
     let options = Options::new(&args, seed)?;
     let kinds = args.files.clone().map_or_else(|| FileKind::ALL.to_vec(), |kinds| kinds.0);
@@ -62,6 +66,11 @@ pub(crate) fn run(args: RunArgs) -> Result<Exit, Failure> {
     };
     let (config, node) = options.configured()?;
     options.warn(&config);
+    if args.lecture && args.html.is_none() {
+        // With `--files none`, the film is the only file in the folder.
+        Folder::open(&out).and_then(Folder::finish).map_err(Failure::environment)?;
+        args.html = Some(out.join("lecture.html"));
+    }
     args.html.as_deref().map_or(Ok(()), film::check)?;
     let run = simulate(entry, &config, &node, args.verbose)?;
     if run.violation.is_none() {
@@ -180,7 +189,8 @@ fn record(
 
 /// Writes the film of the run, as one of its files.
 fn shoot(report: &mut Report, node: &Json, page: &Path, whole: bool) -> Result<(), Failure> {
-    film::write(&film::of_run(report.entry, &report.config, node, &report.run, whole)?, page)?;
+    let film = film::of_run(report.entry, &report.config, node, &report.run, whole)?;
+    film::write(&if report.options.lecture { film.for_a_lecture() } else { film }, page)?;
     let bytes = fs::metadata(page).map_or(0, |data| data.len());
     report.written.get_or_insert_default().push(Written { path: page.to_owned(), bytes });
     Ok(())

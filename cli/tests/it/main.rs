@@ -13,6 +13,7 @@ mod consistency;
 mod transactions;
 mod check;
 mod films;
+mod lecture;
 mod chain;
 mod stories;
 mod compat;

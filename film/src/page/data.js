@@ -27,8 +27,8 @@ function columns(names, rows) {
   return made;
 }
 
-export function understand([head, names, values, views, stepRows, packetRows]) {
-  const film = { ...head, names, values, views, steps: columns(STEP_COLUMNS, stepRows), packets: columns(PACKET_COLUMNS, packetRows) };
+export function understand([head, names, values, views, stepRows, packetRows, slots, changes, captions]) {
+  const film = { ...head, names, values, views, slots, changes, captions, steps: columns(STEP_COLUMNS, stepRows), packets: columns(PACKET_COLUMNS, packetRows) };
   const { steps } = film;
   steps.at = new Float64Array(steps.count);
   steps.number = new Float64Array(steps.count);
@@ -50,7 +50,7 @@ export function understand([head, names, values, views, stepRows, packetRows]) {
   film.lives = lives(film);
   film.calls = calls(film);
   film.clients = clientRows(film);
-  film.faults = faults(film);
+  film.faults = [...faults(film), ...film.cuts.map((it) => cutByHand(film, it))];
   return film;
 }
 
@@ -207,6 +207,13 @@ function faults(film) {
   }
   closeAll(steps.count - 1);
   return found;
+}
+
+// On the stage a person cuts nodes off, and no step announces it. A cut that has not ended is drawn up to the edge of the picture.
+function cutByHand({ steps }, [start, end, nodes]) {
+  const text = `${nodes.map((node) => `n${node}`).join(' ')} cut off`;
+  const sidesOfCut = new Map(nodes.map((node) => [node - 1, 'cut off']));
+  return { start: Math.max(0, start), end: end ?? steps.count - 1, isOpen: end === null, text, isCut: true, sides: sidesOfCut };
 }
 
 const nodesIn = (text) => [...text.matchAll(/\bn(\d+)\b/g)].map(([, node]) => Number(node) - 1);

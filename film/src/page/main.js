@@ -1,22 +1,27 @@
 // What is chosen, and how one gets from step to step: by buttons, keys, the mouse, a search, or a link.
 import { DELIVERY, KIND, concerns, lowerBound, understand, unpack } from './data.js';
+import { nextCaption, offerStage, showCaption, stageAround } from './lecture.js';
 import { theme } from './marks.js';
 import { drawOverview } from './overview.js';
 import { showDetails, showLights, showTranscript } from './panel.js';
 import { Picture } from './picture.js';
+import { Rows } from './rows.js';
 import { Scale } from './scale.js';
 import { events, headline, judged, plural, sentence, spaced } from './words.js';
 
 const $ = (id) => document.getElementById(id);
-const STEP_MS = 450;
+const STEP_MS = 450, CAPTION_MS = 1500;
 
 const film = understand(await unpack($('data').textContent));
 const { steps, packets, telling } = film;
 const scale = new Scale(film);
 const picture = new Picture(film, scale, $('picture'));
+const holdings = new Rows(film, $('rows'));
 const chosen = { step: Math.min(film.opens, steps.count - 1), packet: -1 };
 const filters = [];
 let colors = theme(), playing = null, addressing = null, isDue = false;
+// Whether the focus came by a click. Then the control has done its work, and the keys are the film's again.
+let isClicked = false;
 
 const rankOf = (step) => lowerBound(telling.length, (place) => telling[place], step);
 
@@ -27,6 +32,7 @@ function draw() {
   requestAnimationFrame(() => {
     isDue = false;
     if (!steps.count) return;
+    holdings.show(chosen.step, colors);
     // The strip first: where it ends, the picture begins, which takes the rest of the window.
     drawOverview($('overview'), film, scale, colors, chosen);
     picture.draw(colors, chosen);
@@ -39,6 +45,8 @@ function show() {
   $('now').textContent = chosen.packet < 0 ? sentence(film, chosen.step) : '';
   showTranscript($('transcript'), film, chosen.step);
   showLights($('lights'), film, chosen);
+  showCaption($('caption'), film, chosen.step);
+  $('command').replaceChildren();
   $('slider').value = (scale.places[chosen.step] - scale.first) / (scale.last - scale.first) * 10000;
   $('slider').setAttribute('aria-valuetext', `step ${steps.number[chosen.step]}: ${headline(film, chosen.step)}`);
   draw();
@@ -98,9 +106,18 @@ function nextMessage(by) {
   return chosen.step === here ? undefined : choosePacket(steps.packet[chosen.step]);
 }
 
+function toCaption(by) {
+  const step = nextCaption(film, chosen.step, by);
+  if (step === undefined) $('found').textContent = by > 0 ? 'no further caption' : 'no caption before';
+  else go(step);
+  return step !== undefined;
+}
+
+// A lecture plays from caption to caption, slowly enough to read each.
 function play() {
   clearInterval(playing);
-  playing = playing ? null : setInterval(() => { if (!move(1)) play(); }, STEP_MS);
+  const [next, pause] = film.lecture ? [toCaption, CAPTION_MS] : [move, STEP_MS];
+  playing = playing ? null : setInterval(() => { if (!next(1)) play(); }, pause);
   $('play').textContent = playing ? '■ stop' : '▶ play';
 }
 
@@ -183,10 +200,19 @@ const KEYS = {
   n: () => such(1), p: () => such(-1), m: () => message(1), M: () => message(-1), a: () => nextMessage(1), A: () => nextMessage(-1),
   '+': () => zoom(0.7), '=': () => zoom(0.7), '-': () => zoom(1.4), 0: () => { scale.show(scale.first, scale.last); draw(); },
   ' ': play, o: () => { scale.open(film.opens); go(film.opens); }, t: toggleTime, '/': () => $('find').focus(),
+  c: () => toCaption(1), C: () => toCaption(-1), PageDown: () => toCaption(1), PageUp: () => toCaption(-1),
   Home: () => go(telling[0]), End: () => go(telling.at(-1)), Escape: () => go(chosen.step),
 };
 
-addEventListener('keydown', (event) => {
+// Whether a list, a box or a button that was reached with Tab needs this key for itself.
+function isOfControl({ target: on, key }) {
+  if (on.tagName === 'SELECT') return /^(Arrow|Home|End|Page| )/.test(key);
+  if (on.id === 'transcript') return /^(Arrow(Up|Down)|Home|End|Page)/.test(key);
+  return key === ' ' && (/^(BUTTON|SUMMARY|A)$/.test(on.tagName) || on.type === 'checkbox');
+}
+
+function onKey(event) {
+  if (event.key === 'Tab') isClicked = false;
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   const on = event.target;
   if (on === $('find')) {
@@ -194,16 +220,15 @@ addEventListener('keydown', (event) => {
     if (event.key === 'Escape') $('picture').focus({ preventScroll: true });
     return;
   }
-  // Lists, boxes and buttons keep the keys that they know.
-  if (on.tagName === 'SELECT' || (/^(BUTTON|SUMMARY|A)$/.test(on.tagName) && event.key === ' ') || (on.type === 'checkbox' && event.key === ' ')) return;
-  if (on.id === 'transcript' && /^(Arrow(Up|Down)|Home|End)$/.test(event.key)) return;
+  if (!isClicked && isOfControl(event)) return;
+  if (stageAround()?.takesKey(event)) return;
   const node = Number(event.key);
   const act = KEYS[event.key] ?? (node >= 1 && node <= film.nodes ? () => toLane(node - 1, chosen.step) : null);
   if (!act) return;
   event.preventDefault();
   $('found').textContent = '';
   act();
-});
+}
 
 // The latest step of a lane, and the first one if there is none before.
 function toLane(lane, until) {
@@ -214,6 +239,13 @@ function toLane(lane, until) {
 }
 
 function listen() {
+  addEventListener('keydown', onKey);
+  addEventListener('pointerdown', () => { isClicked = true; }, { capture: true });
+  // The stage hands on the keys that it does not know.
+  globalThis.synodFilm = { onKey };
+  $('next-caption').onclick = () => toCaption(1);
+  $('continue').onclick = () => offerStage($('command'), steps.number[chosen.step]);
+  $('holds').ontoggle = draw;
   $('back').onclick = () => move(-1);
   $('on').onclick = () => move(1);
   $('play').onclick = play;
@@ -279,6 +311,11 @@ function introduce() {
   const missing = film.left_out ? ` ${film.left_out.replaceAll('`', '')}.` : '';
   $('about').textContent = steps.count ? `The film opens at ${film.why}.${part}${missing}` : 'Nothing happens in this run.';
   $('true-time').parentElement.hidden = film.timeless;
+  document.body.classList.toggle('lecture', film.lecture);
+  document.body.classList.toggle('on-stage', stageAround() !== null);
+  $('continue').hidden = !steps.count || !($('origin') || stageAround());
+  $('caption').hidden = $('next-caption').hidden = !film.captions.length;
+  $('holds').hidden = holdings.isEmpty;
   if (film.spec) {
     $('legend').textContent = 'Actions of a specification, one after the other from left to right; each ● is one, in the lane of the node that takes it. A full band leads, a hatched one wants to. An arrow leads from the action that '
       + 'left a message to the one that handles it. Click a band for the last action that changed it, an arrow for what the message says. Drag to move, Ctrl and the wheel to zoom.';

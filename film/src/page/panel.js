@@ -4,7 +4,7 @@ import { DELIVERIES, answer, brief, byName, clock, did, event, headline, lane, s
 
 const LINES = 40, SHORT_ANSWER = 60;
 
-function make(tag, text, ...children) {
+export function make(tag, text, ...children) {
   const element = document.createElement(tag);
   if (text !== null) element.textContent = text;
   element.append(...children);

@@ -119,7 +119,8 @@ export class Picture {
     const bottom = this.top + film.nodes * this.lane;
     film.faults.forEach((fault, place) => {
       if (fault.start > this.last || fault.end < this.first) return;
-      const x = scale.x(fault.start), width = Math.max(2, scale.x(fault.end) - x), y = AXIS + this.rows[place] * FAULT;
+      const x = scale.x(fault.start), y = AXIS + this.rows[place] * FAULT;
+      const width = Math.max(2, (fault.isOpen ? MARGIN + scale.width : scale.x(fault.end)) - x);
       if (fault.isCut) {
         pen.fillStyle = colors.soft;
         pen.globalAlpha = 0.35;
@@ -132,12 +133,24 @@ export class Picture {
         }
         pen.fillStyle = colors.bad;
         pen.fillRect(x, y + FAULT - 3, width, 2);
+        this.drawWalls(fault, Math.max(x, MARGIN), Math.min(x + width, MARGIN + scale.width));
       } else {
         pen.fillStyle = colors.quiet;
         pen.fillRect(x, y, 1, height - y);
       }
       this.labels.put(fault.text, [[Math.max(x, MARGIN) + 4, y + FAULT / 2 - 2]], fault.isCut ? colors.bad : colors.ink);
     });
+  }
+
+  // A thick line between neighbouring lanes that a partition has on different sides.
+  drawWalls({ sides }, from, to) {
+    const { pen, colors, film } = this;
+    // A node that is on neither of two sides bridges them.
+    const isApart = (lane) => sides.get(lane) !== sides.get(lane + 1) && [lane, lane + 1].every((it) => sides.has(it) || [...sides.values()][0] === 'cut off');
+    pen.fillStyle = colors.bad;
+    for (let lane = 0; lane + 1 < film.nodes; lane++) {
+      if (isApart(lane)) pen.fillRect(from, this.y(lane) + this.lane / 2 - 1.5, to - from, 3);
+    }
   }
 
   // A band says role and epoch: the more a role is worth, the fuller the band.

@@ -1,4 +1,6 @@
 //! What a film has, and what it says of files that are no trace.
+mod rows;
+
 use std::io::{Read, Write};
 
 use flate2::read::GzDecoder;
@@ -40,7 +42,7 @@ fn page(film: &Film) -> String {
     String::from_utf8(page).expect("a page is text")
 }
 
-/// What the script of the page reads: head, names, values, views, steps, packets.
+/// What the script of the page reads: head, names, values, views, steps, packets, slots, changes of rows, captions.
 fn document(page: &str) -> Value {
     let letters =
         page.split("id=\"data\">").nth(1).and_then(|rest| rest.split('<').next()).expect("it has data");

@@ -8,6 +8,7 @@
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
 //! | `roles.rs` | who coordinates, who has promised, and who waits, for films |
+//! | `rows.rs` | the votes that a node holds, for films and the stage, and what can be typed there |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
 //! | `conform.rs` | steps as actions of the specs in `tla/atomic-commit/` |
@@ -19,7 +20,7 @@ use synod_simulator::{Draws, Fault, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
-    film::Roles,
+    film::{Holds, Roles},
     promise::Promise,
     simulated::{Invariants, Simulated, Usual},
     summary::Summary,
@@ -30,6 +31,7 @@ mod clients;
 mod situations;
 mod story;
 mod roles;
+mod rows;
 mod spans;
 mod scopes;
 mod conform;
@@ -153,6 +155,16 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     fn roles() -> Option<Box<dyn Roles<P>>> {
         Some(Box::new(roles::CommitRoles::default()))
     }
+
+    fn holds() -> Option<Box<dyn Holds<P>>> {
+        Some(Box::new(rows::Votes::default()))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Transaction, String> {
+        rows::typed(text)
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn summary() -> Box<dyn Summary<P>> {
         Box::new(story::CommitSummary::default())

@@ -17,7 +17,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     differing,
-    film::{Rank, Role, Roles},
+    film::{Holds, MOST_CELLS, Rank, Role, Roles, Row},
     simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
@@ -140,6 +140,14 @@ impl Simulated for Broadcast {
 
     fn say(name: &Dot) -> String {
         format!("sent as {name}")
+    }
+
+    fn holds() -> Option<Box<dyn Holds<BroadcastNode>>> {
+        Some(Box::new(|node: &BroadcastNode| {
+            let messages = &node.log().messages;
+            let last = &messages[messages.len().saturating_sub(MOST_CELLS)..];
+            vec![Row::list("delivered", last.iter().map(|message| message.dot())).out_of(messages.len())]
+        }))
     }
 
     fn summary() -> Box<dyn Summary<BroadcastNode>> {

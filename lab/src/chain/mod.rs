@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
+//! | `rows.rs` | what a server holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
 //! | `conform.rs` | steps as actions of the specs `tla/chain-replication/ChainReplication.tla` and `Craq.tla` |
@@ -24,6 +25,7 @@ use synod_telemetry::Narrator;
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
+    film::Holds,
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -33,6 +35,7 @@ use crate::{
 
 mod situations;
 mod story;
+pub(crate) mod rows;
 mod spans;
 mod scopes;
 mod conform;
@@ -218,6 +221,16 @@ impl<R: Answered> Simulated for ChainReplication<R> {
     fn ask(command: &Command) -> String {
         command.to_string()
     }
+
+    fn holds() -> Option<Box<dyn Holds<ChainNode>>> {
+        Some(Box::new(rows::store_and_updates))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Command, String> {
+        key_value::short::typed(text)
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn summary() -> Box<dyn Summary<ChainNode>> {
         Box::new(ChainSummary::default())

@@ -12,6 +12,7 @@
 //! | `watch.rs` | the invariants |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
+//! | `rows.rs` | what a node holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //!
 //! Clients ask what all clients of the store ask (`key_value.rs`).
@@ -24,6 +25,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     chain::Chain,
+    film::Holds,
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -37,6 +39,7 @@ mod master;
 mod watch;
 mod situations;
 mod story;
+mod rows;
 mod spans;
 
 pub use master::Master;
@@ -212,6 +215,16 @@ impl Simulated for ChainRaft {
             _ => &[],
         }
     }
+
+    fn holds() -> Option<Box<dyn Holds<ChainRaftNode>>> {
+        Some(Box::new(rows::of))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Command, String> {
+        key_value::short::typed(text)
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn summary() -> Box<dyn Summary<ChainRaftNode>> {
         Box::new(ChainRaftSummary::default())

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `clients.rs` | what clients do with the board |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
+//! | `rows.rs` | what a server holds, for films and the stage, and what can be typed there |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariant that it checks |
 //! | `conform.rs` | steps as actions of the spec `tla/crdt/DeltaSet.tla` |
@@ -20,13 +21,14 @@ use synod_telemetry::Narrator;
 
 use crate::{
     differing,
-    film::{Rank, Role, Roles},
+    film::{Holds, Rank, Role, Roles},
     load::{Load, Words},
     simulated::{Invariants, Simulated, Usual},
 };
 
 mod clients;
 mod situations;
+mod rows;
 mod spans;
 mod scopes;
 mod conform;
@@ -144,6 +146,16 @@ impl Simulated for Crdt {
             CrdtEvent::Refused { from, why } => format!("refuses what {from} said: {why}"),
         })
     }
+
+    fn holds() -> Option<Box<dyn Holds<CrdtNode>>> {
+        Some(Box::new(rows::elements))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Request<Change>, String> {
+        rows::typed(text)
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn narrator() -> Box<dyn Narrator<CrdtNode>> {
         Box::new(spans::CrdtNarrator)

@@ -6,6 +6,7 @@
 //! | `clients.rs` | what clients ask: commands of the store, and other acceptors |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
+//! | `rows.rs` | what a server holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/MultiPaxos.tla` |
@@ -23,6 +24,7 @@ use synod_telemetry::Narrator;
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
+    film::Holds,
     key_value, load,
     paxos::larger_than_majority,
     promise::Promise,
@@ -33,6 +35,7 @@ use crate::{
 mod clients;
 mod situations;
 mod story;
+mod rows;
 mod spans;
 mod scopes;
 mod conform;
@@ -185,6 +188,16 @@ impl Simulated for MultiPaxos {
     fn say(response: &Response) -> String {
         response.to_string()
     }
+
+    fn holds() -> Option<Box<dyn Holds<MultiPaxosNode>>> {
+        Some(Box::new(rows::log))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
+        key_value::short::typed(text).map(Into::into)
+    }
+
+    const LECTURE: &'static str = crate::lecture::LEADER;
 
     fn summary() -> Box<dyn Summary<MultiPaxosNode>> {
         Box::new(MultiPaxosSummary::default())

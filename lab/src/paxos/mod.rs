@@ -6,6 +6,7 @@
 //! | `clients.rs` | what clients propose, and how their answers are judged |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
+//! | `rows.rs` | what a server holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/Paxos.tla` |
@@ -20,6 +21,7 @@ use synod_simulator::{Draws, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
+    film::Holds,
     promise::Promise,
     simulated::{Invariants, Simulated, Usual},
     summary::Summary,
@@ -28,6 +30,7 @@ use crate::{
 mod clients;
 mod situations;
 mod story;
+mod rows;
 mod spans;
 mod scopes;
 pub(crate) mod conform;
@@ -127,6 +130,17 @@ impl Simulated for Paxos {
     fn say(chosen: &Proposal) -> String {
         format!("chosen: {chosen}")
     }
+
+    fn holds() -> Option<Box<dyn Holds<PaxosNode>>> {
+        Some(Box::new(rows::register))
+    }
+
+    fn typed(client: ClientId, text: &str) -> Result<Proposal, String> {
+        let nth = text.strip_prefix("x=").unwrap_or(text).trim().parse();
+        nth.map(|nth| Proposal { client, nth }).map_err(|_| "7, x=7".to_owned())
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn summary() -> Box<dyn Summary<PaxosNode>> {
         Box::new(PaxosSummary::default())

@@ -7,10 +7,12 @@ use synod_raft::{AsServer, Denial, RaftEvent, RaftMessage, Request, Response, Se
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
-use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, clients, situations};
+use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, clients, rows, situations};
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
+    film::Holds,
+    key_value::short,
     load::{Load, Words},
     promise::Promise,
     simulated::{Invariants, Simulated},
@@ -185,6 +187,16 @@ impl Simulated for FullRaft {
     fn renamed(what: &What<'_, FullNode>) -> &'static [(&'static str, &'static str)] {
         super::renamed_in(what)
     }
+
+    fn holds() -> Option<Box<dyn Holds<FullNode>>> {
+        Some(Box::new(|node: &FullNode| rows::log(node, short::written)))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {
+        short::typed(text).map(Into::into)
+    }
+
+    const LECTURE: &'static str = Raft::LECTURE;
 
     fn summary() -> Box<dyn Summary<FullNode>> {
         Box::new(SummaryOf::default())

@@ -6,6 +6,7 @@
 //! | `clients.rs` | what clients ask: commands of the store, other members, another leader |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
+//! | `rows.rs` | what a server holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores |
 //! | `memory.rs` | the invariants that it checks |
@@ -21,6 +22,7 @@ use synod_telemetry::Narrator;
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
+    film::Holds,
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -32,6 +34,7 @@ mod full;
 mod clients;
 mod situations;
 mod story;
+pub(crate) mod rows;
 mod spans;
 mod scopes;
 mod memory;
@@ -167,6 +170,16 @@ impl Simulated for Raft {
     fn renamed(what: &What<'_, RaftNode>) -> &'static [(&'static str, &'static str)] {
         renamed_in(what)
     }
+
+    fn holds() -> Option<Box<dyn Holds<RaftNode>>> {
+        Some(Box::new(|node: &RaftNode| rows::log(node.server(), key_value::short::written)))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Command, String> {
+        key_value::short::typed(text)
+    }
+
+    const LECTURE: &'static str = crate::lecture::LEADER;
 
     fn summary() -> Box<dyn Summary<RaftNode>> {
         Box::new(RaftSummary::default())

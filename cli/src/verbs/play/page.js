@@ -1,7 +1,8 @@
 // The stage: a column for each node with what can happen there, and the film of what happened. All texts stay texts.
 const $ = (id) => document.getElementById(id);
-const cutOff = new Set();
-let drawn = 0;
+let cutOff = [], examples = '', drawn = 0;
+// Orders wait for each other, so that a key that is pressed quickly loses none and none overtakes another.
+let orders = Promise.resolve();
 const KINDS = [['deliver', 'Arrives'], ['fire', 'Timers'], ['ask', 'A client asks']];
 
 function element(name, text, attributes = {}) {
@@ -10,10 +11,36 @@ function element(name, text, attributes = {}) {
   return Object.assign(made, attributes);
 }
 
-async function order(what) {
-  const answer = await fetch('do', { method: 'POST', body: JSON.stringify(what) });
-  $('told').textContent = answer.ok ? '' : await answer.text();
-  if (answer.ok) show(await answer.json());
+// `null`: nobody answers, or the stage of another program does.
+async function ask(path, options) {
+  const answer = await fetch(path, options).catch(() => null);
+  if (answer && answer.status !== 403) return answer;
+  $('ended').hidden = false;
+  for (const control of document.querySelectorAll('button, input')) control.disabled = true;
+  for (const link of document.querySelectorAll('#tools a')) link.hidden = true;
+  return null;
+}
+
+// A function in place of an order is called when its turn has come, because it relies on the orders before it.
+function order(what) {
+  orders = orders.then(async () => {
+    const answer = await ask('do', { method: 'POST', body: JSON.stringify(typeof what === 'function' ? what() : what) });
+    if (!answer) return;
+    $('told').textContent = answer.ok ? '' : await answer.text();
+    if (answer.ok) show(await answer.json());
+  }).catch((error) => { $('told').textContent = `the answer cannot be read: ${error.message}`; });
+}
+
+function requestBox(node) {
+  const box = element('input', '', { type: 'text', placeholder: examples, title: `type a request, and press Enter: ${examples}`, spellcheck: false });
+  box.setAttribute('aria-label', `a request for n${node}`);
+  box.onkeydown = ({ key }) => {
+    if (key === 'Enter') order({ ask: box.value, node });
+    if (key === 'Escape') box.blur();
+  };
+  const label = element('label', 'ask ', { className: 'ask' });
+  label.append(box);
+  return label;
 }
 
 function button(text, what, title = '') {
@@ -51,11 +78,13 @@ function column(node, role, choices) {
   }
   const label = element('label', ' cut off');
   label.prepend(element('input', '', {
-    type: 'checkbox', checked: cutOff.has(node),
-    onchange: ({ target }) => { if (target.checked) cutOff.add(node); else cutOff.delete(node); },
+    type: 'checkbox', checked: cutOff.includes(node),
+    onchange: ({ target }) => order(() => ({ cut_off: target.checked ? [...cutOff, node] : cutOff.filter((other) => other !== node) })),
   }));
   label.title = 'while the cluster goes on by itself, this node neither hears nor is heard';
   section.append(' ', label);
+  section.classList.toggle('cut-off', cutOff.includes(node));
+  if (choices.some(({ kind }) => kind === 'ask')) section.append(requestBox(node));
   for (const [wanted, title] of KINDS) {
     const rows = choices.filter(({ kind }) => kind === wanted).map(row);
     if (!rows.length) continue;
@@ -84,7 +113,9 @@ function instead(missing) {
   }));
 }
 
-function show({ algorithm, nodes, actions, last_step: last, roles, held, scene, told }) {
+function show(state) {
+  const { algorithm, nodes, actions, last_step: last, roles, held, scene, told } = state;
+  [cutOff, examples] = [state.cut_off, state.examples ?? ''];
   document.title = $('title').textContent = `${algorithm} on the stage: ${nodes} nodes`;
   $('verdict').textContent = scene.violation ? `✗ ${scene.violation.property}: ${scene.violation.story}` : '';
   const { violation } = scene;
@@ -93,7 +124,7 @@ function show({ algorithm, nodes, actions, last_step: last, roles, held, scene, 
   const names = violation && !held.includes(violation.property) ? [...held, violation.property] : held;
   $('lights').replaceChildren(...names.map((name) => light(name, violation, last)));
   $('count').textContent = actions.length ? `${actions.length} actions; the last: ${actions.at(-1)}` : 'nothing has happened yet';
-  $('back').disabled = !actions.length;
+  $('back').disabled = !state.can_go_back;
   const all = Array.from({ length: nodes }, (_, place) => place + 1);
   $('nodes').replaceChildren(...all.map((node) => column(node, roles[node - 1], scene.choices.filter((choice) => choice.node === node))));
   const answers = scene.choices.filter((choice) => choice.node === null);
@@ -110,13 +141,27 @@ function show({ algorithm, nodes, actions, last_step: last, roles, held, scene, 
   document.documentElement.dataset.drawn = (drawn += 1);
 }
 
-const goOn = () => order({ go_on: [...cutOff] });
-const back = () => order({ back: 1 });
-$('go-on').onclick = goOn;
-$('back').onclick = back;
+const KEYS = {
+  g: () => order(() => ({ go_on: cutOff })),
+  s: () => order(() => ({ step: cutOff })),
+  b: () => order({ back: 1 }),
+};
+
+function takesKey({ key }) {
+  KEYS[key]?.();
+  return key in KEYS;
+}
+
+$('go-on').onclick = KEYS.g;
+$('step').onclick = KEYS.s;
+$('back').onclick = KEYS.b;
+// The stage and its film hand each other their keys, so that it does not matter in which of them one clicked last.
+globalThis.synodStage = { takesKey, continueFrom: (step) => order({ from_step: step }) };
 addEventListener('keydown', (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey) return;
-  if (event.key === 'g') goOn();
-  if (event.key === 'b') back();
+  if (event.ctrlKey || event.metaKey || event.altKey || event.target.type === 'text') return;
+  if (!takesKey(event)) $('film').contentWindow.synodFilm?.onKey(event);
 });
-show(await (await fetch('state')).json());
+// Whoever ends the program does so in another window, and comes back to this one.
+addEventListener('focus', () => ask('alive'));
+const first = await ask('state');
+if (first) show(await first.json());

@@ -1,15 +1,17 @@
 //! What the page of `synod play` asks for, without the network.
+use std::collections::BTreeSet;
+
 use serde_json::{Value as Json, json};
 use synod_film::Film;
 use synod_lab::{
     Counterexample, Subject,
     counterexample::{actions::Line, nothing},
-    stage::{GoOn, Missing, Scene},
+    stage::{GoOn, Missing, Scene, typed_request},
 };
-use synod_protocol::NodeId;
+use synod_protocol::{ClientId, NodeId};
 use synod_telemetry::trace_file::TraceFileError;
 
-use super::lines;
+use super::{lines, steps};
 
 /// What goes back to the browser.
 #[derive(Debug)]
@@ -32,20 +34,32 @@ impl Answer {
 /// How many actions the cluster may carry out by itself before the person sees the result.
 const MOST_AT_ONCE: usize = 200;
 
-/// More actions than these take a noticeable time to play again after each order.
-const MOST_ACTIONS: usize = 20_000;
+/// A single step looks so many timers ahead for something that has a caption. An idle cluster sends heartbeats for ever.
+const MOST_ROUNDS: usize = 12;
 
-/// The actions before an order.
-enum Before {
+/// More actions than these take a noticeable time to play again after each order.
+pub(super) const MOST_ACTIONS: usize = 20_000;
+
+/// Who was cut off when: each entry has the step after which it holds, and the nodes.
+type Cuts = Vec<(u64, Vec<NodeId>)>;
+
+/// The state before an order.
+struct Before {
+    actions: Actions,
+    cuts: Cuts,
+}
+
+enum Actions {
     /// This many of the current actions, from the first one on.
     First(usize),
-    /// Other actions than the current ones, because the order let a message arrive that never had.
+    /// Other actions than the current ones, because the order changed or removed some.
     Others(Vec<Line>),
 }
 
 pub(super) struct Stage {
     subject: &'static Subject,
     played: Counterexample,
+    cuts: Cuts,
     /// The state before each order, to which a step back returns.
     before: Vec<Before>,
     scene: Scene,
@@ -56,10 +70,17 @@ pub(super) struct Stage {
 
 impl Stage {
     pub(super) fn new((subject, played): (&'static Subject, Counterexample)) -> Stage {
-        let before = (0..played.actions().len()).map(Before::First).collect();
+        let before = (0..played.actions().len())
+            .map(|length| Before { actions: Actions::First(length), cuts: Vec::new() })
+            .collect();
         let mut trace = Vec::new();
         let (scene, _) = (subject.stage)(&played, &GoOn::default(), &mut trace);
-        Stage { subject, played, before, scene, trace, told: String::new() }
+        Stage { subject, played, cuts: Vec::new(), before, scene, trace, told: String::new() }
+    }
+
+    /// The same stage, with a sentence that the page shows until the first order.
+    pub(super) fn telling(self, told: String) -> Stage {
+        Stage { told, ..self }
     }
 
     pub(super) fn get(&self, path: &str) -> Answer {
@@ -69,6 +90,7 @@ impl Stage {
                 PAGE.replace("{{script}}", SCRIPT).replace("{{style}}", STYLE),
             ),
             "state" => self.state(),
+            "alive" => Answer::of("text/plain; charset=utf-8", "yes"),
             "film" => self.film(),
             "replay.jsonl" => Answer::of("application/jsonl; charset=utf-8", self.told().text(self.subject)),
             "test.rs" => Answer::of("text/plain; charset=utf-8", self.told().rust_test(self.subject, None)),
@@ -93,6 +115,9 @@ impl Stage {
             "held": (self.subject.properties)(&self.played.node),
             "scene": self.scene,
             "told": self.told,
+            "cut_off": self.who_is_cut_off(),
+            "can_go_back": !self.before.is_empty(),
+            "examples": typed_request(self.subject, ClientId(1), NodeId(1), "").err(),
         });
         Answer::of("application/json", state.to_string())
     }
@@ -110,6 +135,7 @@ impl Stage {
             Some(violation) => film.violated(violation.clone()),
             None => film,
         };
+        let film = self.cuts.iter().fold(film, |film, (after, nodes)| film.cut_off_after(*after, nodes));
         let mut page = Vec::new();
         match film.write(&mut page) {
             Ok(_) => Answer::of("text/html; charset=utf-8", page),
@@ -117,49 +143,171 @@ impl Stage {
         }
     }
 
-    /// `{"act":{…}}` has an action as replay files do, `{"go_on":[2]}` lets the cluster go on without node 2, `{"instead":0}` delivers the
-    /// first of those messages that never arrived, and `{"back":1}` takes back the last order.
+    /// Carries out an order of the page.
+    ///
+    /// | order | does |
+    /// |---|---|
+    /// | `{"act":{…}}` | an action, as replay files have it |
+    /// | `{"ask":"x=1","node":2}` | a client asks node 2 for what was typed |
+    /// | `{"cut_off":[2]}` | cuts off node 2, and no other |
+    /// | `{"go_on":[2]}` | lets the cluster go on without node 2 |
+    /// | `{"step":[2]}` | the same, up to the next step that has a caption |
+    /// | `{"from_step":17}` | takes back all that came after step 17 of the film |
+    /// | `{"instead":0}` | delivers the first of those messages that never arrived |
+    /// | `{"back":1}` | takes back the last order |
     pub(super) fn order(&mut self, order: &str) -> Answer {
-        let bad = |why: &str| Answer::refused(400, why);
-        let Ok(Json::Object(order)) = serde_json::from_str(order) else {
-            return bad("an order is a JSON object");
+        let Ok(order @ Json::Object(_)) = serde_json::from_str(order) else {
+            return Answer::refused(400, "an order is a JSON object");
         };
         self.told.clear();
-        let had = self.played.actions().len();
-        let mut go_on = GoOn::default();
-        if let Some(action) = order.get("act") {
-            match (self.subject.actions)(&[&action.to_string()]) {
-                Ok(read) => lines(&mut self.played).extend(read),
-                Err((_, error)) => return bad(&format!("this is no action: {error}")),
-            }
-        } else if let Some(cut_off) = order.get("go_on").and_then(Json::as_array) {
-            let ids = cut_off.iter().filter_map(|id| Some(NodeId(u32::try_from(id.as_u64()?).ok()?)));
-            go_on = GoOn { cut_off: ids.collect(), most: MOST_AT_ONCE };
-        } else if order.contains_key("back") {
-            match self.before.pop() {
-                Some(Before::First(length)) => lines(&mut self.played).truncate(length),
-                Some(Before::Others(others)) => *lines(&mut self.played) = others,
-                None => return bad("this is the beginning"),
-            }
-            self.play(&go_on);
-            return self.state();
+        let done = if let Some(action) = order.get("act") {
+            let read = (self.subject.actions)(&[&action.to_string()]);
+            read.map_err(|(_, error)| format!("this is no action: {error}")).and_then(|read| self.act(read))
+        } else if let Some(text) = order["ask"].as_str() {
+            self.ask(text, &order["node"])
+        } else if let Some(nodes) = self.nodes(&order["cut_off"]) {
+            self.before.push(self.now());
+            self.cut_off(&nodes);
+            Ok(())
+        } else if let Some(nodes) = self.nodes(&order["go_on"]) {
+            self.go_on(nodes, false)
+        } else if let Some(nodes) = self.nodes(&order["step"]) {
+            self.go_on(nodes, true)
+        } else if let Some(step) = order["from_step"].as_u64() {
+            self.continue_from(step)
+        } else if order.get("back").is_some() {
+            self.before.pop().map(|before| self.return_to(before)).ok_or("this is the beginning".to_owned())
         } else if let Some(missing) = order.get("instead") {
-            return self.instead(missing).unwrap_or_else(|| bad("there is no such message"));
+            self.instead(missing).ok_or("there is no such message".to_owned())
         } else {
-            return bad("an order is act, go_on, instead or back");
+            Err("an order is act, ask, cut_off, go_on, step, from_step, instead or back".to_owned())
+        };
+        done.map_or_else(|why| Answer::refused(400, &why), |()| self.state())
+    }
+
+    /// The nodes of this cluster in a list of numbers; `None`: it is no list.
+    fn nodes(&self, list: &Json) -> Option<BTreeSet<NodeId>> {
+        let numbers = list.as_array()?.iter().filter_map(|id| u32::try_from(id.as_u64()?).ok());
+        Some(numbers.filter(|id| (1..=self.played.nodes).contains(id)).map(NodeId).collect())
+    }
+
+    fn now(&self) -> Before {
+        Before { actions: Actions::First(self.played.actions().len()), cuts: self.cuts.clone() }
+    }
+
+    /// The same for an order that changes earlier actions.
+    fn now_in_full(&self) -> Before {
+        Before { actions: Actions::Others(self.played.actions().to_vec()), cuts: self.cuts.clone() }
+    }
+
+    fn return_to(&mut self, Before { actions, cuts }: Before) {
+        match actions {
+            Actions::First(length) => lines(&mut self.played).truncate(length),
+            Actions::Others(others) => *lines(&mut self.played) = others,
         }
-        if had >= MOST_ACTIONS {
-            lines(&mut self.played).truncate(had);
-            return bad("so many actions are enough for a stage: save them, or go back");
+        self.cuts = cuts;
+        self.play(&GoOn::default());
+    }
+
+    fn last_step(&self) -> u64 {
+        steps::count(&self.trace).saturating_sub(1)
+    }
+
+    fn who_is_cut_off(&self) -> &[NodeId] {
+        self.cuts.last().map_or(&[], |(_, nodes)| nodes)
+    }
+
+    fn cut_off(&mut self, nodes: &BTreeSet<NodeId>) {
+        let step = self.last_step();
+        if !nodes.iter().eq(self.who_is_cut_off()) {
+            // A cut during which nothing happened is not drawn.
+            self.cuts.pop_if(|(after, _)| *after == step);
+            self.cuts.push((step, nodes.iter().copied().collect()));
         }
-        let is_done = self.play(&go_on);
-        if !is_done || self.played.actions().len() == had {
-            lines(&mut self.played).truncate(had);
+    }
+
+    fn has_room(&self) -> Result<(), String> {
+        let has_room = self.played.actions().len() < MOST_ACTIONS;
+        has_room
+            .then_some(())
+            .ok_or("so many actions are enough for a stage: save them, or go back".to_owned())
+    }
+
+    fn act(&mut self, actions: Vec<Line>) -> Result<(), String> {
+        self.has_room()?;
+        let before = self.now();
+        lines(&mut self.played).extend(actions);
+        if !self.play(&GoOn::default()) {
+            self.return_to(before);
+            return Err("this cannot happen now".to_owned());
+        }
+        self.before.push(before);
+        Ok(())
+    }
+
+    /// Lets a client that has no call open ask a node for what was typed.
+    fn ask(&mut self, text: &str, node: &Json) -> Result<(), String> {
+        // The requests that the scene offers at this node are from such a client.
+        let offered = self.scene.choices.iter().find_map(|choice| {
+            let action: Json = serde_json::from_str(&choice.action).ok()?;
+            let client = u32::try_from(action["request"]["client"].as_u64()?).ok()?;
+            Some((ClientId(client), choice.node.filter(|via| *node == via.0)?))
+        });
+        let (client, via) = offered.ok_or("no client can ask this node now: choose one that is up")?;
+        let request = typed_request(self.subject, client, via, text).map_err(|examples| {
+            format!("“{}” is no request of {}; these are: {examples}", text.trim(), self.subject.name)
+        })?;
+        self.act(request)
+    }
+
+    /// Lets the cluster go on until it is silent, or, for a single step, until something happens that has a caption.
+    fn go_on(&mut self, cut_off: BTreeSet<NodeId>, is_single: bool) -> Result<(), String> {
+        self.has_room()?;
+        let (before, had, from) = (self.now(), self.played.actions().len(), self.last_step());
+        self.cut_off(&cut_off);
+        let go_on = GoOn { cut_off, most: MOST_AT_ONCE };
+        let mut is_done = self.play(&go_on);
+        if is_single {
+            let first_round = self.played.actions().len();
+            let mut rounds = 1;
+            let step = loop {
+                let step = self.recorded().ok().and_then(|film| film.next_caption(from));
+                if step.is_some() || rounds == MOST_ROUNDS {
+                    break step;
+                }
+                is_done &= self.play(&go_on);
+                rounds += 1;
+            };
+            let actions = step.map(|step| steps::actions_until(self.subject, &self.played, had, step));
+            if actions.is_none() {
+                self.told =
+                    "nothing worth a word happens by itself: let a client ask, or crash a node".to_owned();
+            }
+            lines(&mut self.played).truncate(actions.unwrap_or(first_round));
             self.play(&GoOn::default());
-            return bad(if is_done { "nothing is left to happen" } else { "this cannot happen now" });
         }
-        self.before.push(Before::First(had));
-        self.state()
+        if !is_done || self.played.actions().len() == had {
+            self.return_to(before);
+            self.told.clear();
+            return Err(
+                if is_done { "nothing is left to happen" } else { "this cannot happen now" }.to_owned()
+            );
+        }
+        self.before.push(before);
+        Ok(())
+    }
+
+    fn continue_from(&mut self, step: u64) -> Result<(), String> {
+        let actions = steps::actions_until(self.subject, &self.played, 0, step);
+        if actions == self.played.actions().len() {
+            return Err("the stage is there already: choose an earlier step in the film".to_owned());
+        }
+        self.before.push(self.now_in_full());
+        lines(&mut self.played).truncate(actions);
+        self.play(&GoOn::default());
+        let last = self.last_step();
+        self.cuts.retain(|(after, _)| *after <= last);
+        Ok(())
     }
 
     /// Plays all actions from the beginning, and returns whether every one could happen.
@@ -172,19 +320,20 @@ impl Stage {
     }
 
     /// Delivers a message that never arrived, and plays all the rest as far as it can still happen. `None`: there is no such message.
-    fn instead(&mut self, missing: &Json) -> Option<Answer> {
+    fn instead(&mut self, missing: &Json) -> Option<()> {
         let number = usize::try_from(missing.as_u64()?).ok()?;
         let Missing { after, was_lost, action, text } = self.scene.missing.get(number)?.clone();
         let before = self.scene.violation.clone()?;
         let arrives = (self.subject.actions)(&[&action]).ok()?;
-        let others = self.played.actions().to_vec();
+        self.before.push(self.now_in_full());
+        // The steps get other numbers, so it is no longer known between which of them a node was cut off.
+        self.cuts.clear();
         lines(&mut self.played).splice(after..after + usize::from(was_lost), arrives);
         self.play(&GoOn::default());
         let could_arrive = !self.scene.skipped.contains(&after);
         for place in std::mem::take(&mut self.scene.skipped).into_iter().rev() {
             lines(&mut self.played).remove(place);
         }
-        self.before.push(Before::Others(others));
         self.told = match &self.scene.violation {
             _ if !could_arrive => format!("{text} cannot arrive then: its receiver is down"),
             Some(violation) if violation.property == before.property => {
@@ -196,7 +345,7 @@ impl Stage {
                 before.property
             ),
         };
-        Some(self.state())
+        Some(())
     }
 }
 
@@ -206,3 +355,5 @@ const STYLE: &str = include_str!("page.css");
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod lessons;

@@ -22,6 +22,8 @@ pub(super) struct Options {
     pub(super) faults: Option<Vec<Fault>>,
     /// The seed draws the whole run, as in a sweep.
     pub(super) swarm: bool,
+    /// The defaults are those of the algorithm's lecture.
+    pub(super) lecture: bool,
     /// The path of the scenario, and the scenario.
     pub(super) scenario: Option<(PathBuf, Scenario)>,
     /// Knobs that are set after all others.
@@ -37,14 +39,22 @@ pub(super) struct Options {
 impl Options {
     pub(super) fn new(args: &RunArgs, seed: u64) -> Result<Options, Failure> {
         let entry = args.algorithm;
-        let usual = usual(args);
+        let usual = match args.lecture {
+            true => entry.lecture().map_err(|error| {
+                Failure::usage(anyhow::anyhow!(
+                    "--lecture: `Simulated::LECTURE` of {}: {error}",
+                    entry.name()
+                ))
+            })?,
+            false => usual(args),
+        };
         let nodes = args.nodes.unwrap_or(usual.nodes);
         let scenario = match &args.scenario {
             Some(file) => Some((file.clone(), read_scenario(entry, file)?)),
             None => None,
         };
         // A scenario sets knobs of its own, and a swarm draws them. Options of the command line replace those.
-        let has_others = scenario.is_some() || args.swarm;
+        let has_others = scenario.is_some() || args.swarm || args.lecture;
         let over = |name: &str, value: Option<String>| {
             value.filter(|_| has_others).map(|value| (name.to_owned(), value))
         };
@@ -60,6 +70,7 @@ impl Options {
             seed,
             faults: args.faults.clone().map(|faults| faults.0),
             swarm: args.swarm,
+            lecture: args.lecture,
             scenario,
             set: node_knobs::named(&entry.subject, set),
             nodes,
@@ -161,6 +172,9 @@ impl Options {
         if self.swarm {
             command += " --swarm";
         }
+        if self.lecture {
+            command += " --lecture";
+        }
         // Without a list of faults, the algorithm's own run may follow a scenario.
         let is_default = self.scenario.is_none() && (self.entry.usual)().scenario.is_none();
         if let Some(faults) = &self.faults
@@ -179,7 +193,7 @@ impl Options {
         for (flag, knob, value, _) in flags.into_iter().filter(|(_, _, value, usual)| value != usual) {
             command += &format!(" {flag} {value}");
             // With a scenario or a swarm, a flag replaces a knob that those have set.
-            let has_others = self.scenario.is_some() || self.swarm;
+            let has_others = self.scenario.is_some() || self.swarm || self.lecture;
             set.retain(|turned| !has_others || *turned != (knob.to_owned(), value.clone()));
         }
         command + &again::knobs(&set)

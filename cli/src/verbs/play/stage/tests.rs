@@ -7,14 +7,14 @@ use synod_simulator::Config;
 use super::*;
 use synod_lab::{counterexample::Course, explore::Options};
 
-fn raft() -> Stage {
+pub(super) fn raft() -> Stage {
     let subject = &ALGORITHMS.iter().find(|entry| entry.name() == "raft").expect("it is registered").subject;
     let node = (subject.node)(&Config { nodes: 3, ..Config::new(0) });
     let (violation, course) = (nothing(""), Course::Actions(Vec::new()));
     Stage::new((subject, Counterexample { seed: None, nodes: 3, node, violation, course }))
 }
 
-fn state(answer: &Answer) -> Json {
+pub(super) fn state(answer: &Answer) -> Json {
     assert_eq!(answer.status, 200, "{}", String::from_utf8_lossy(&answer.body));
     serde_json::from_slice(&answer.body).expect("it is JSON")
 }
@@ -71,7 +71,7 @@ fn what_cannot_happen_changes_nothing() {
     let mut stage = raft();
     for (order, why) in [
         ("", "an order is a JSON object"),
-        ("{}", "an order is act, go_on, instead or back"),
+        ("{}", "an order is act, ask, cut_off, go_on, step"),
         (r#"{"back":1}"#, "this is the beginning"),
         (r#"{"act":{"explode":{"node":1}}}"#, "this is no action"),
         (r#"{"act":{"boot":{"node":1}}}"#, "this cannot happen now"),

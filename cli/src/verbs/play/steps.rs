@@ -1,0 +1,71 @@
+//! Turns the number of a step in a film into the actions that lead to it, so that the stage can go on from there.
+use synod_lab::{
+    Counterexample, Subject,
+    counterexample::{Course, nothing},
+    stage::GoOn,
+};
+
+use super::{lines, stage::MOST_ACTIONS};
+
+/// A run takes a few steps for each action, so no later step can be reached with the actions that a stage takes.
+const MOST_STEPS: u64 = 5 * MOST_ACTIONS as u64;
+
+/// What happened up to a step, and a warning if the stage cannot show the same state as the film.
+///
+/// # Errors
+/// The step lies too far into the run.
+pub(super) fn until(
+    subject: &Subject,
+    run: &Counterexample,
+    step: u64,
+) -> Result<(Counterexample, String), String> {
+    let mut played = Counterexample { violation: nothing("directed by hand"), ..run.clone() };
+    if !run.needs_timing() {
+        let actions = actions_until(subject, run, 0, step);
+        lines(&mut played).truncate(actions);
+        return Ok((played, String::new()));
+    }
+    let too_far = || {
+        format!(
+            "a stage takes {MOST_ACTIONS} actions, and more lead there; choose an earlier step, or film a run with fewer --ops"
+        )
+    };
+    if step > MOST_STEPS {
+        return Err(too_far());
+    }
+    let first_steps = GoOn { most: step as usize + 1, ..GoOn::default() };
+    let (scene, actions) = (subject.stage)(run, &first_steps, &mut std::io::sink());
+    if actions.len() > MOST_ACTIONS {
+        return Err(too_far());
+    }
+    played.course = Course::Actions(actions);
+    let warning = scene.violation.map(|differing| {
+        format!(
+            "{} is not in the state that it has in the film: the run relied on its clocks or on damaged disks, and a stage has neither",
+            differing.story
+        )
+    });
+    Ok((played, warning.unwrap_or_default()))
+}
+
+/// The smallest number of actions, `least` or more, in which this step happens; all of them if there is no such step.
+pub(super) fn actions_until(subject: &Subject, played: &Counterexample, least: usize, step: u64) -> usize {
+    let (mut low, mut high) = (least, played.actions().len());
+    while low < high {
+        let middle = low.midpoint(high);
+        let (mut first, mut trace) = (played.clone(), Vec::new());
+        lines(&mut first).truncate(middle);
+        (subject.stage)(&first, &GoOn::default(), &mut trace);
+        if count(&trace) > step {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    low
+}
+
+/// How many steps a trace of the stage has: one for each line after its header.
+pub(super) fn count(trace: &[u8]) -> u64 {
+    (trace.iter().filter(|byte| **byte == b'\n').count() as u64).saturating_sub(1)
+}

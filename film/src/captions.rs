@@ -1,0 +1,91 @@
+//! The steps of a run that are worth a word, and the words for them.
+use crate::{
+    interpreter::{Interpreter, Moment},
+    recording::{Kind, NOT_HERE, Recording},
+    rows::Row,
+};
+
+impl Recording {
+    /// Takes the rows that a node holds after the step at this place, and adds to the step's caption what became of them.
+    pub(crate) fn holds(&mut self, place: usize, rows: Vec<Row>) {
+        let step = self.steps[place];
+        let Some(lane) = step.lane else { return };
+        let news = self.holdings.add(place as u32, lane, rows, step.kind == Kind::Booted);
+        let node = &self.lanes[lane as usize];
+        let caption = match (news.overwritten, news.written) {
+            _ if step.kind == Kind::Restated => return,
+            (Some(overwritten), _) => format!("{node}: {overwritten}"),
+            // The algorithm's own caption tells of an ordinary write better.
+            (None, Some(written)) if step.kind != Kind::Booted && !self.captions.contains_key(&place) => {
+                format!("{node} {written}")
+            }
+            _ => return,
+        };
+        self.caption(place, &caption);
+    }
+
+    /// Adds a sentence to the caption of the step at this place.
+    pub(crate) fn caption(&mut self, place: usize, sentence: &str) {
+        let caption = self.captions.entry(place).or_default();
+        if !caption.is_empty() {
+            caption.push_str(". ");
+        }
+        caption.push_str(sentence);
+    }
+
+    /// Gives an empty caption to each crash, restart, fault and answer. The page has its own words for these steps.
+    pub(crate) fn caption_faults_and_answers(&mut self) {
+        let name = |name: u64| &*self.names.texts[name as usize];
+        for (place, step) in self.steps.iter().enumerate() {
+            let is_worth_a_word = match step.kind {
+                Kind::Crashed | Kind::Ended | Kind::Wiped | Kind::GaveUp => true,
+                Kind::Booted => step.at > 0,
+                // The crash itself is the next step.
+                Kind::Fault => !name(step.detail).starts_with("crash n"),
+                Kind::Returned => {
+                    step.packet.is_some_and(|it| name(self.packets[it as usize].name.into()) != NOT_HERE)
+                }
+                _ => false,
+            };
+            if is_worth_a_word {
+                self.captions.entry(place).or_default();
+            }
+        }
+    }
+
+    /// Asks the interpreter what the nodes hold from the first gap on. It cannot follow them through steps that the trace lacks.
+    pub(crate) fn hold_after_gaps(&mut self, interpreter: &mut dyn Interpreter) {
+        let Some(first) = self.steps.iter().position(|step| step.kind == Kind::Gap) else { return };
+        let (mut places, mut moments, mut last_left_out) = (Vec::new(), Vec::new(), 0);
+        for (place, step) in self.steps.iter().enumerate().skip(first) {
+            if step.kind == Kind::Gap {
+                last_left_out = step.number.saturating_add(step.detail).saturating_sub(1);
+            }
+            let (Some(lane), Some(_)) = (step.lane, step.view) else { continue };
+            places.push(place);
+            moments.push(match step.kind {
+                Kind::Restated => Moment { step: last_left_out, at: None, node: lane + 1 },
+                _ => Moment { step: step.number, at: Some(step.at), node: lane + 1 },
+            });
+        }
+        let mut known_until = first;
+        interpreter.holds_at(&moments, &mut |moment, rows| {
+            let Some(&place) = places.get(moment).filter(|place| **place > known_until) else { return };
+            if let Some(gap) = (known_until..place).find(|it| self.steps[*it].kind == Kind::Gap) {
+                self.forget_rows(gap);
+            }
+            self.holds(place, rows);
+            known_until = place;
+        });
+        if places.last() != Some(&known_until) {
+            self.forget_rows(known_until);
+        }
+    }
+
+    /// Says that what the nodes hold is not known from this place on.
+    fn forget_rows(&mut self, place: usize) {
+        for lane in 0..self.nodes {
+            self.holdings.add(place as u32, lane, Vec::new(), false);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Follows the rows of each replica through a run: keeps each change, and finds the cells that were overwritten.
+use std::{collections::HashMap, sync::Arc};
+
+use serde_json::Value;
+
+use crate::rows::{Cell, Row, Status};
+
+/// A place in a row: the cell that is there, and the one that had to give way.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Slot {
+    pub cell: Option<Cell>,
+    pub gone: Option<Gone>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Gone {
+    pub cell: Cell,
+    /// The cell was not on the disk when its node crashed. Otherwise the node itself overwrote it.
+    pub is_lost: bool,
+}
+
+/// A row as it is drawn. Its slots are indices into [`Holdings::slots`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Drawn {
+    pub name: Arc<str>,
+    pub more: u64,
+    pub slots: Vec<u32>,
+}
+
+/// The rows of a node from a step on. There are none if the film does not know what the node holds.
+#[derive(Clone, Debug)]
+pub(crate) struct Change {
+    pub step: u32,
+    pub lane: u32,
+    pub rows: Vec<Drawn>,
+}
+
+/// What a step did to the rows of its node, in words that follow the node's name.
+#[derive(Debug, Default)]
+pub(crate) struct News {
+    pub overwritten: Option<String>,
+    pub written: Option<String>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Holdings {
+    /// Each slot is kept once, because most rows differ from the one before in a single slot.
+    pub slots: Vec<Slot>,
+    places: HashMap<Slot, u32>,
+    /// In the order of their steps.
+    pub changes: Vec<Change>,
+    /// The latest rows of each lane, as the algorithm gave them and as they are drawn.
+    latest: HashMap<u32, (Vec<Row>, Vec<Drawn>)>,
+}
+
+impl Holdings {
+    /// Takes the rows of a node after a step. Steps come in order.
+    pub(crate) fn add(&mut self, step: u32, lane: u32, rows: Vec<Row>, is_boot: bool) -> News {
+        let mut news = News::default();
+        if self.latest.get(&lane).map_or(rows.is_empty(), |(latest, _)| *latest == rows) {
+            return news;
+        }
+        let (_, before) = self.latest.remove(&lane).unwrap_or_default();
+        let mut drawn = Vec::new();
+        for row in &rows {
+            let former = before.iter().find(|former| *former.name == row.name);
+            let old = former.iter().flat_map(|former| &former.slots).map(|slot| &self.slots[*slot as usize]);
+            let slots = follow(&old.collect::<Vec<_>>(), row, is_boot, &mut news);
+            let name = former.map_or_else(|| row.name.as_str().into(), |former| former.name.clone());
+            let slots = slots.into_iter().map(|slot| self.place(slot)).collect();
+            drawn.push(Drawn { name, more: row.more, slots });
+        }
+        self.changes.push(Change { step, lane, rows: drawn.clone() });
+        self.latest.insert(lane, (rows, drawn));
+        news
+    }
+
+    fn place(&mut self, slot: Slot) -> u32 {
+        *self.places.entry(slot).or_insert_with_key(|slot| {
+            self.slots.push(slot.clone());
+            self.slots.len() as u32 - 1
+        })
+    }
+}
+
+impl Slot {
+    fn any(&self) -> Option<&Cell> {
+        self.cell.as_ref().or(self.gone.as_ref().map(|gone| &gone.cell))
+    }
+}
+
+/// The slots of a row, given those that it had. A cell that gave way stays in its slot for as long as the slot is in the row.
+fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot> {
+    let can_give_way = |cell: &&Cell| matches!(cell.status, Status::Pending | Status::Committed);
+    let mut slots = Vec::new();
+    for cell in &row.cells {
+        let former = old.iter().find(|slot| slot.any().is_some_and(|it| it.has_place_of(cell)));
+        let was = former.and_then(|slot| slot.cell.as_ref());
+        let replaced = was.filter(can_give_way).filter(|was| (&was.text, &was.of) != (&cell.text, &cell.of));
+        if let Some(was) = replaced {
+            let by = if is_lost { "is lost".to_owned() } else { format!("is overwritten by {}", full(cell)) };
+            news.overwritten.get_or_insert_with(|| format!("{} in {} {by}", full(was), place(row, was)));
+        } else if !old.iter().any(|slot| slot.cell.as_ref() == Some(cell)) {
+            let status = match cell.status {
+                Status::Held => "",
+                Status::Pending => ", not yet committed",
+                Status::Committed => ", committed",
+                Status::Aborted => ", aborted",
+            };
+            news.written = Some(format!("has {} in {}{status}", cell.text, place(row, cell)));
+        }
+        let gone = replaced.map(|was| Gone { cell: was.clone(), is_lost });
+        // A node that lost a cell in a crash may get the same cell again.
+        let earlier = former.and_then(|slot| slot.gone.clone());
+        let earlier = earlier.filter(|gone| (&gone.cell.text, &gone.cell.of) != (&cell.text, &cell.of));
+        slots.push(Slot { cell: Some(cell.clone()), gone: gone.or(earlier) });
+    }
+    // Entries behind the end of a log that has become shorter have no successor.
+    let is_behind = |slot: &&&Slot| row.last.is_some() && slot.any().is_some_and(|it| it.number > row.last);
+    for slot in old.iter().filter(is_behind) {
+        let gone = slot.cell.as_ref().map(|was| {
+            let how = if is_lost { "lost" } else { "removed" };
+            news.overwritten.get_or_insert_with(|| format!("{} in {} is {how}", full(was), place(row, was)));
+            Gone { cell: was.clone(), is_lost }
+        });
+        slots.push(Slot { cell: None, gone: gone.or_else(|| slot.gone.clone()) });
+    }
+    slots
+}
+
+/// `x=1 of term 1`.
+fn full(cell: &Cell) -> String {
+    cell.of.as_ref().map_or_else(|| cell.text.clone(), |of| format!("{} of {of}", cell.text))
+}
+
+/// `log[2]`.
+fn place(row: &Row, cell: &Cell) -> String {
+    let within = cell.number.map(|number| number.to_string()).or_else(|| cell.name.clone());
+    within.map_or_else(|| row.name.clone(), |within| format!("{}[{within}]", row.name))
+}
+
+/// The rows of a node whose algorithm names none: one for each field of its view that is a list.
+pub(crate) fn lists_in(view: &str) -> Vec<Row> {
+    // Most views have no list, and need not be parsed.
+    if !view.contains('[') {
+        return Vec::new();
+    }
+    let list = |name: &str, items: &[Value]| {
+        let text = |item: &Value| item.as_str().map_or_else(|| item.to_string(), str::to_owned);
+        Row::list(&name.replace('_', " "), items.iter().map(text))
+    };
+    match serde_json::from_str(view) {
+        Ok(Value::Array(items)) => vec![list("view", &items)],
+        Ok(Value::Object(fields)) => {
+            // A name with a capital is that of a variant, whose fields JSON writes as a list, too.
+            let fields = fields.iter().filter(|(name, _)| !name.starts_with(char::is_uppercase));
+            fields.filter_map(|(name, value)| Some(list(name, value.as_array()?))).collect()
+        }
+        _ => Vec::new(),
+    }
+}

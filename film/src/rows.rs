@@ -1,0 +1,112 @@
+//! What a replica holds, as rows of cells that a film can draw: a log, the votes of a transaction, a register, the elements of a set.
+use std::{fmt::Display, ops::RangeInclusive};
+
+/// A row keeps its last cells only, so that a step of a node with a long log costs no more than one with a short log.
+pub const MOST_CELLS: usize = 24;
+
+/// A cell has room for a few words. A longer text is cut to this many characters.
+const MOST_CHARACTERS: usize = 60;
+
+/// One thing that a replica holds, such as its log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    pub(crate) name: String,
+    pub(crate) cells: Vec<Cell>,
+    /// How many more cells the replica holds than the row has.
+    pub(crate) more: u64,
+    /// The number of the last entry; `None`: the row is no log.
+    pub(crate) last: Option<u64>,
+}
+
+/// An entry of a log, a vote, or an element.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Cell {
+    pub(crate) text: String,
+    pub(crate) status: Status,
+    pub(crate) of: Option<String>,
+    pub(crate) name: Option<String>,
+    /// The cell's place in a log.
+    pub(crate) number: Option<u64>,
+}
+
+/// How certain a cell is, as far as its replica knows. The page knows these by their numbers.
+///
+/// No status says "overwritten". The film sees that by itself, when something else takes the place of a pending or committed cell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Status {
+    /// Nothing is to be decided about the cell, as about an element of a set.
+    Held = 0,
+    /// The cell is written, and may still be taken back.
+    Pending,
+    /// The cell is committed or chosen.
+    Committed,
+    /// The cell belongs to something that was aborted.
+    Aborted,
+}
+
+impl Status {
+    /// [`Committed`](Status::Committed) or [`Pending`](Status::Pending).
+    pub fn committed_if(is_committed: bool) -> Status {
+        if is_committed { Status::Committed } else { Status::Pending }
+    }
+}
+
+impl Row {
+    /// A row of the last [`MOST_CELLS`] of these cells.
+    pub fn new(name: &str, mut cells: Vec<Cell>) -> Row {
+        let more = cells.len().saturating_sub(MOST_CELLS);
+        cells.drain(..more);
+        Row { name: name.to_owned(), cells, more: more as u64, last: None }
+    }
+
+    /// A row with a plain cell for each item.
+    pub fn list(name: &str, items: impl IntoIterator<Item: Display>) -> Row {
+        Row::new(name, items.into_iter().map(|item| Cell::new(item, Status::Held)).collect())
+    }
+
+    /// A log whose entries are numbered from 1, and of which the replica still has those in `kept`. `entry` is asked for the last
+    /// [`MOST_CELLS`] only, and returns `None` for a hole. The film draws equal numbers of all replicas one below the other.
+    pub fn log(name: &str, kept: RangeInclusive<u64>, entry: &dyn Fn(u64) -> Option<Cell>) -> Row {
+        let (first, last) = kept.into_inner();
+        let first = first.max(last.saturating_sub(MOST_CELLS as u64 - 1));
+        let cells = (first..=last).filter_map(|number| Some(Cell { number: Some(number), ..entry(number)? }));
+        Row { name: name.to_owned(), cells: cells.collect(), more: first.saturating_sub(1), last: Some(last) }
+    }
+
+    /// Says how many cells the replica holds in all, where the row was made of some of them.
+    #[must_use]
+    pub fn out_of(self, all: usize) -> Row {
+        Row { more: all.saturating_sub(self.cells.len()) as u64, ..self }
+    }
+}
+
+impl Cell {
+    pub fn new(text: impl Display, status: Status) -> Cell {
+        Cell { text: shortened(text.to_string()), status, of: None, name: None, number: None }
+    }
+
+    /// Names the term or ballot in which the cell was written: `term 2`. The cell gets the colour of the bands of that term.
+    #[must_use]
+    pub fn of(self, term: impl Display) -> Cell {
+        Cell { of: Some(term.to_string()), ..self }
+    }
+
+    /// Names the cell's place in a row that is no log, such as the node whose vote it is.
+    #[must_use]
+    pub fn named(self, name: impl Display) -> Cell {
+        Cell { name: Some(name.to_string()), ..self }
+    }
+
+    pub(crate) fn has_place_of(&self, other: &Cell) -> bool {
+        (self.number, &self.name) == (other.number, &other.name)
+    }
+}
+
+fn shortened(mut text: String) -> String {
+    if let Some((end, _)) = text.char_indices().nth(MOST_CHARACTERS) {
+        text.truncate(end);
+        text.push('…');
+    }
+    text
+}

@@ -1,0 +1,69 @@
+//! What a film needs for a lecture and for the stage: where it opens, who was cut off by hand, and the run that it can be continued from.
+use synod_protocol::NodeId;
+
+use crate::{Film, page};
+
+/// What is known of a film beyond its trace and its verdict.
+#[derive(Debug, Default)]
+pub(crate) struct Teaching {
+    pub is_lecture: bool,
+    pub cuts: Vec<Cut>,
+    pub origin: Option<String>,
+}
+
+/// Nodes that somebody cut off, between two places in the recording.
+#[derive(Debug)]
+pub(crate) struct Cut {
+    pub start: usize,
+    /// `None`: they are still cut off at the end.
+    pub end: Option<usize>,
+    pub nodes: Vec<NodeId>,
+}
+
+impl Film {
+    /// Makes the film one for a lecture hall: it opens at the first crash or partition, and its captions and rows are large.
+    #[must_use]
+    pub fn for_a_lecture(mut self) -> Film {
+        self.teaching.is_lecture = true;
+        self
+    }
+
+    /// Says that exactly these nodes are cut off after this step, until the next call says otherwise. This is for runs without a network,
+    /// whose traces have no partitions. Calls come in the order of their steps.
+    #[must_use]
+    pub fn cut_off_after(mut self, step: u64, nodes: &[NodeId]) -> Film {
+        let Some(start) = self.place_of(step) else { return self };
+        if let Some(open) = self.teaching.cuts.last_mut() {
+            open.end.get_or_insert(start);
+        }
+        if !nodes.is_empty() {
+            self.teaching.cuts.push(Cut { start, end: None, nodes: nodes.to_vec() });
+        }
+        self
+    }
+
+    /// Keeps a text in the page from which the run can be made again, such as a replay file. The page then offers to continue from any step
+    /// on the stage, and [`origin_in`] finds the text.
+    #[must_use]
+    pub fn with_origin(mut self, origin: String) -> Film {
+        self.teaching.origin = Some(origin);
+        self
+    }
+
+    /// The number of the first step after this one that has a caption.
+    pub fn next_caption(&self, after: u64) -> Option<u64> {
+        let (place, _) = self.recording.captions.range(self.place_of(after)? + 1..).next()?;
+        Some(self.recording.steps[*place].number)
+    }
+
+    /// The place of the last step whose number is no larger than this one.
+    fn place_of(&self, number: u64) -> Option<usize> {
+        self.recording.steps.partition_point(|step| step.number <= number).checked_sub(1)
+    }
+}
+
+/// The text that [`Film::with_origin`] put into this page; `None`: it has none, or is no film.
+pub fn origin_in(page: &str) -> Option<String> {
+    let (_, rest) = page.split_once(page::ORIGIN)?;
+    serde_json::from_str(rest.split('<').next()?).ok()
+}

@@ -1,0 +1,92 @@
+//! Transactions in a few words: the votes that a node holds, for films and the stage, and the transactions that a person can type there.
+use std::collections::BTreeMap;
+
+use synod_atomic_commit::{Branches, Close, CommitEvent, Decision, Key, MicroOp, Transaction, TxnId};
+use synod_protocol::{Effect, NodeId, Step, What};
+
+use super::CommitProtocol;
+use crate::{
+    film::{Cell, Holds, Row, Status},
+    key_value::short,
+};
+
+/// Shows a node's own votes, and the votes that it has collected for the transaction that it led last.
+#[derive(Debug, Default)]
+pub(super) struct Votes {
+    /// A coordinator forgets the votes when it decides, just when a class wants to look at them. So they are kept here.
+    tallies: BTreeMap<NodeId, Tally>,
+}
+
+#[derive(Debug)]
+struct Tally {
+    txn: TxnId,
+    votes: BTreeMap<NodeId, bool>,
+    status: Status,
+}
+
+impl<N: CommitProtocol> Holds<N> for Votes {
+    fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
+        if let What::Booted { .. } = step.what {
+            self.tallies.remove(&id);
+        }
+        for effect in step.what.effects() {
+            if let Effect::Event(event) = effect {
+                self.saw(id, event);
+            }
+        }
+    }
+
+    fn rows(&self, id: NodeId, node: &N) -> Vec<Row> {
+        self.of(id, node.branches())
+    }
+}
+
+impl Votes {
+    fn saw(&mut self, id: NodeId, event: &CommitEvent) {
+        use CommitEvent::*;
+        if let Began { txn, .. } | StartedBallot { txn, .. } = *event {
+            self.tallies.insert(id, Tally { txn, votes: BTreeMap::new(), status: Status::Pending });
+        }
+        let Some(tally) = self.tallies.get_mut(&id).filter(|tally| Some(tally.txn) == event.txn()) else {
+            return;
+        };
+        match *event {
+            GotVote { from, yes, .. } => drop(tally.votes.insert(from, yes)),
+            Decided { decision, .. } | Learned { decision, .. } => tally.status = status(decision),
+            _ => {}
+        }
+    }
+
+    fn of(&self, id: NodeId, branches: &Branches) -> Vec<Row> {
+        let vote = |yes, status| Cell::new(if yes { "yes" } else { "no" }, status);
+        let closed = branches.closed();
+        let closed =
+            closed.map(|(txn, close)| vote(close != Close::Refused, status(close.decision())).named(txn));
+        let open = branches.prepared().map(|(txn, _)| vote(true, Status::Pending).named(txn));
+        let mut rows = vec![Row::new("its votes", closed.chain(open).collect())];
+        if let Some(Tally { txn, votes, status }) = self.tallies.get(&id) {
+            let votes = votes.iter().map(|(from, yes)| vote(*yes, *status).named(from));
+            rows.push(Row::new(&format!("votes on {txn}"), votes.collect()));
+        }
+        rows
+    }
+}
+
+fn status(decision: Decision) -> Status {
+    if decision == Decision::Commit { Status::Committed } else { Status::Aborted }
+}
+
+/// Reads operations with commas between them. Each key has a list, so `x=1` appends to it.
+pub(super) fn typed(text: &str) -> Result<Transaction, String> {
+    let operation = |text: &str| {
+        Some(match text.split_once('=') {
+            Some((key, value)) => MicroOp::Append {
+                key: Key(short::key(key.trim_end_matches('+'))?),
+                value: value.trim().parse().ok()?,
+            },
+            None => MicroOp::Read { key: Key(short::key(text.trim().trim_start_matches("get "))?) },
+        })
+    };
+    let operations: Option<Vec<MicroOp>> = text.split(',').map(operation).collect();
+    operations.map(Transaction).ok_or_else(|| "x=1, y=2, get z".to_owned())
+}

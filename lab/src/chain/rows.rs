@@ -1,0 +1,20 @@
+//! What a server holds, for films and the stage: its store, and the updates that the tail has not acknowledged yet.
+use super::ChainNode;
+use crate::{
+    film::{Cell, MOST_CELLS, Row, Status},
+    key_value::short,
+};
+
+pub(crate) fn store_and_updates(node: &ChainNode) -> Vec<Row> {
+    let store = node.state_machine();
+    let pair = |key| Some(format!("{}={}", short::name(key), store.get(key)?));
+    let first = node.acked().next().0;
+    let update = |index: u64| {
+        let entry = node.persistent().sent.get((index - first) as usize)?;
+        Some(Cell::new(short::written(&entry.command), Status::Pending))
+    };
+    vec![
+        Row::list("store", (0..MOST_CELLS as u64).filter_map(pair)).out_of(store.len()),
+        Row::log("updates", first..=node.last().0, &update),
+    ]
+}

@@ -1,0 +1,40 @@
+//! The board in a few words: its elements for films and the stage, and the changes that a person can type there.
+use synod_crdt::{Document, board::Change, replica::Request};
+
+use super::CrdtNode;
+use crate::film::Row;
+
+/// A row for each type of data that has something in it.
+pub(super) fn elements(node: &CrdtNode) -> Vec<Row> {
+    let seen = node.known().document.read();
+    let tags =
+        seen.topics.iter().flat_map(|(topic, tags)| tags.iter().map(move |tag| format!("{topic}#{tag}")));
+    let folders = seen.folders.iter().map(|(folder, into)| format!("{folder} in {into}"));
+    let rows = [
+        ("votes", Vec::from_iter((seen.votes != 0).then(|| seen.votes.to_string()))),
+        ("tags", tags.collect()),
+        ("title", seen.titles.iter().map(u32::to_string).collect()),
+        ("text", Vec::from_iter((!seen.text.is_empty()).then(|| seen.text.clone()))),
+        ("folders", folders.collect()),
+    ];
+    // The tags are always there, so that an empty board is drawn as an empty row.
+    let shown = rows.into_iter().filter(|(name, items)| !items.is_empty() || *name == "tags");
+    shown.map(|(name, items)| Row::list(name, items)).collect()
+}
+
+pub(super) fn typed(text: &str) -> Result<Request<Change>, String> {
+    request(text).ok_or_else(|| "tag 1#2, untag 1#2, vote 1, title 7, type a, read".to_owned())
+}
+
+fn request(text: &str) -> Option<Request<Change>> {
+    let words: Vec<&str> = text.split([' ', '#']).filter(|word| !word.is_empty()).collect();
+    Some(Request::Change(match words[..] {
+        ["read"] => return Some(Request::Read),
+        ["tag", topic, tag] => Change::Tag { topic: topic.parse().ok()?, tag: tag.parse().ok()? },
+        ["untag", topic, tag] => Change::Untag { topic: topic.parse().ok()?, tag: tag.parse().ok()? },
+        ["vote", by] => Change::Vote(by.parse().ok()?),
+        ["title", title] => Change::Name(title.parse().ok()?),
+        ["type", letter] => Change::Type { at: u8::MAX, letter: letter.parse().ok()? },
+        _ => return None,
+    }))
+}

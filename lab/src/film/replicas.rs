@@ -1,0 +1,127 @@
+//! Finds out what the nodes of a recorded run held. A trace has only their views, so the nodes themselves are made again.
+//!
+//! As a rule each node is handed its recorded inputs once more, which works for a run of any harness. Where the trace has a gap, the inputs
+//! are missing, and the run is simulated again from the configuration in its header.
+use std::{
+    cell::RefCell,
+    collections::VecDeque,
+    panic::{AssertUnwindSafe, catch_unwind},
+};
+
+use synod_film::{Moment, Row};
+use synod_protocol::{Durable, Effect, Effects, Node, NodeId, Nodes, Observer, Place, Step, Violation, What};
+use synod_simulator::Config;
+
+use super::Holds;
+use crate::simulated::{Simulated, simulation};
+
+/// The nodes of a trace, as they are after the steps that were read so far.
+pub(super) struct Replicas<N: Node> {
+    pub(super) config: N::Config,
+    holds: Box<dyn Holds<N>>,
+    replicas: Vec<Replica<N>>,
+    effects: Effects<N>,
+}
+
+struct Replica<N: Node> {
+    /// `None`: the node is down, or today's code does not do what the trace says.
+    node: Option<N>,
+    /// The fold of the records that the node booted from, and their number.
+    disk: N::Durable,
+    folded: u64,
+    /// The records that the node has written since.
+    written: VecDeque<N::Record>,
+}
+
+impl<N: Node> Replica<N> {
+    fn new() -> Self {
+        Replica { node: None, disk: N::Durable::default(), folded: 0, written: VecDeque::new() }
+    }
+}
+
+impl<N: Node> Replicas<N> {
+    pub(super) fn new(config: N::Config, holds: Box<dyn Holds<N>>) -> Self {
+        Replicas { config, holds, replicas: Vec::new(), effects: Effects::default() }
+    }
+
+    /// Takes the step at its node, and returns what the node holds then. There are no rows if the node does not come to the recorded
+    /// view: a wrong log would mislead more than none.
+    pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
+        while self.replicas.len() <= id.0 as usize {
+            self.replicas.push(Replica::new());
+        }
+        self.holds.note(id, step);
+        let Replicas { config, holds, replicas, effects } = self;
+        let replica = &mut replicas[id.0 as usize];
+        // A trace that was edited may hand a node what makes one of its assertions fail.
+        let taken = catch_unwind(AssertUnwindSafe(|| match &step.what {
+            What::Booted { clock, records, view, .. } => {
+                while replica.folded < *records {
+                    replica.disk.apply(&replica.written.pop_front()?);
+                    replica.folded += 1;
+                }
+                replica.written.clear();
+                let node = effects.boot(*clock, id, config, replica.disk.clone());
+                (node.view() == *view).then_some(node)
+            }
+            What::Handled { clock, input, view, .. } => {
+                let mut node = replica.node.take()?;
+                effects.step(*clock, &mut node, input);
+                (node.view() == *view).then_some(node)
+            }
+            What::Wiped => {
+                *replica = Replica::new();
+                None
+            }
+            _ => None,
+        }));
+        replica.node = taken.unwrap_or_default();
+        for effect in step.what.effects() {
+            if let Effect::Persist(record) = effect {
+                replica.written.push_back(record.clone());
+            }
+        }
+        replica.node.as_ref().map(|node| holds.rows(id, node)).unwrap_or_default()
+    }
+}
+
+/// Simulates a run again, and tells `found` what the nodes hold at these moments. It stops at a moment that shows the run to be another one.
+pub(super) fn simulated_again<A: Simulated>(
+    config: &Config,
+    node: <A::Node as Node>::Config,
+    moments: &[Moment],
+    found: &mut dyn FnMut(usize, Vec<Row>),
+) {
+    let Some(holds) = A::holds() else { return };
+    let observer = RefCell::new(AtMoments { holds, moments, next: 0, found });
+    if let Ok(run) = simulation::<A>(config, node, &observer) {
+        run.run();
+    }
+}
+
+struct AtMoments<'a, N: Node> {
+    holds: Box<dyn Holds<N>>,
+    moments: &'a [Moment],
+    next: usize,
+    found: &'a mut dyn FnMut(usize, Vec<Row>),
+}
+
+impl<N: Node> Observer<N> for AtMoments<'_, N> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        if let Place::Node(id) = step.place {
+            self.holds.note(id, step);
+        }
+        while let Some(moment) = self.moments.get(self.next) {
+            if moment.step > step.number {
+                return Ok(());
+            }
+            let id = NodeId(moment.node);
+            let is_the_same = moment.at.is_none_or(|at| at == step.at.0);
+            let Some(node) = nodes.get(id).filter(|_| is_the_same) else { break };
+            (self.found)(self.next, self.holds.rows(id, node));
+            self.next += 1;
+        }
+        // An observer can end a run by a violation only.
+        Err(Violation::new("Recording", "no further step is needed"))
+    }
+}

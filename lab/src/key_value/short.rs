@@ -1,0 +1,76 @@
+//! Commands of the store as a lecturer writes them on a board, such as `x=1`: for the cells of a film, and for typing on the stage.
+use synod_kv::{Command, Key, Value};
+
+/// The names of the keys 0, 1 and 2. The others are `k3`, `k4`, and so on.
+const NAMES: [&str; 3] = ["x", "y", "z"];
+
+const EXAMPLES: &str = "x=1, get x, y+=a, delete z, cas k3 1 2";
+
+pub(crate) fn name(key: Key) -> String {
+    let name = usize::try_from(key).ok().and_then(|key| NAMES.get(key));
+    name.map_or_else(|| format!("k{key}"), |name| (*name).to_owned())
+}
+
+/// The key with this name or number.
+pub(crate) fn key(name: &str) -> Option<Key> {
+    let name = name.trim();
+    let named = NAMES.iter().position(|known| *known == name).map(|key| key as Key);
+    named.or_else(|| name.strip_prefix('k').unwrap_or(name).parse().ok())
+}
+
+pub(crate) fn written(command: &Command) -> String {
+    let key = name(command.key());
+    match command {
+        Command::Get { .. } => format!("get {key}"),
+        Command::Put { value, .. } => format!("{key}={value}"),
+        Command::Delete { .. } => format!("delete {key}"),
+        Command::Append { text, .. } => format!("{key}+={text}"),
+        Command::Cas { from, to, .. } => format!("cas {key} {from} {to}"),
+    }
+}
+
+/// Reads a command as [`written`] writes it, or as diagrams do: `put 0 1`.
+///
+/// # Errors
+/// The text is no command. The error has examples.
+pub(crate) fn typed(text: &str) -> Result<Command, String> {
+    command(text).ok_or_else(|| EXAMPLES.to_owned())
+}
+
+fn command(text: &str) -> Option<Command> {
+    let plain = |text: &str| text.trim().trim_matches('"').to_owned();
+    let value = |text: &str| text.trim().parse().map_or_else(|_| Value::Text(plain(text)), Value::Number);
+    if let Some((left, right)) = text.split_once('=') {
+        return Some(match left.strip_suffix('+') {
+            _ if right.trim().is_empty() || right.contains('=') => return None,
+            Some(left) => Command::Append { key: key(left)?, text: plain(right) },
+            None => Command::Put { key: key(left)?, value: value(right) },
+        });
+    }
+    Some(match text.split_whitespace().collect::<Vec<_>>()[..] {
+        [name] | ["get", name] => Command::Get { key: key(name)? },
+        ["delete", name] => Command::Delete { key: key(name)? },
+        ["put", name, to] => Command::Put { key: key(name)?, value: value(to) },
+        ["append", name, text] => Command::Append { key: key(name)?, text: plain(text) },
+        ["cas", name, from, to] => Command::Cas { key: key(name)?, from: value(from), to: value(to) },
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_typed_is_written_the_same_way() {
+        for text in EXAMPLES.split(", ").chain(["x=-3", "y=\"two words\""]) {
+            assert_eq!(typed(text).as_ref().map(written).as_deref(), Ok(text));
+        }
+        for text in ["x = 1", "put 0 1", "k0=1"] {
+            assert_eq!(typed(text), Ok(Command::Put { key: 0, value: Value::Number(1) }), "{text}");
+        }
+        for text in ["", "x=", "=1", "w=1", "x==1", "x=1, y=2", "get", "k99999999999999999999=1"] {
+            assert_eq!(typed(text), Err(EXAMPLES.to_owned()), "{text}");
+        }
+    }
+}

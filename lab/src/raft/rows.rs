@@ -1,0 +1,21 @@
+//! What a server holds, for films and the stage: its log, with the term of each entry and how far the server knows it to be committed.
+use synod_protocol::StateMachine;
+use synod_raft::{Index, Payload, Server};
+
+use crate::film::{Cell, Row, Status};
+
+/// `written` puts a command into a few characters.
+pub(crate) fn log<S: StateMachine>(server: &Server<S>, written: fn(&S::Command) -> String) -> Vec<Row> {
+    let log = server.log();
+    vec![Row::log("log", log.base().next().0..=log.last_index().0, &|index| {
+        let entry = log.get(Index(index))?;
+        let text = match &entry.payload {
+            Payload::NoOp => "no-op".to_owned(),
+            Payload::Command { command, .. } => written(command),
+            Payload::Members(members) => format!("members {members}"),
+            Payload::ExpireSessions => "expiry".to_owned(),
+        };
+        let status = Status::committed_if(index <= server.commit_index().0);
+        Some(Cell::new(text, status).of(format_args!("term {}", entry.term)))
+    })]
+}

@@ -1,0 +1,111 @@
+//! The beginning of a simulated run as a list of actions, so that it can be continued on the stage.
+use std::{cell::RefCell, collections::BTreeMap};
+
+use synod_protocol::{
+    Effect, Input, Message, Node, NodeId, Nodes, Observer, PacketId, Place, Step, Violation, What,
+};
+use synod_simulator::{
+    Config, DynObserver,
+    untimed::{Action, Address, Extract, World},
+};
+
+use super::Scene;
+use crate::{
+    counterexample::actions::{self, Line},
+    simulated::{Simulated, simulation},
+};
+
+/// The actions of the first `steps` steps of a run. The scene has a violation if they bring a node into another state than the run did,
+/// which happens where clocks or damaged disks had a part.
+pub(super) fn actions<A: Simulated>(
+    config: &Config,
+    node: <A::Node as Node>::Config,
+    steps: u64,
+) -> (Scene, Vec<Line>) {
+    let beginning = RefCell::new(Beginning {
+        steps,
+        extract: Extract::default(),
+        losses: Losses::default(),
+        views: vec![None; config.nodes as usize],
+    });
+    if let Ok(run) = simulation::<A>(config, node.clone(), &beginning) {
+        run.run();
+    }
+    let Beginning { extract, losses, views, .. } = beginning.into_inner();
+    let nobody = RefCell::new(());
+    let mut world = World::<_, DynObserver<'_, A::Node>>::new(config.nodes, node, &nobody);
+    let (mut done, mut lost) = (Vec::new(), losses.lost.into_iter().peekable());
+    let mut act = |mut action: Action<A::Node>| {
+        // The run names a message by a hash of its content, and a replay file names it by its age.
+        if let Action::Deliver(address) | Action::Drop(address) = &mut action {
+            (address.older, address.digest) = (world.age(address).unwrap_or_default(), None);
+        }
+        if world.act(&action) {
+            done.push(action);
+        }
+    };
+    for (place, action) in extract.into_actions().into_iter().enumerate() {
+        act(action);
+        while let Some((_, address)) = lost.next_if(|(after, _)| *after <= place + 1) {
+            act(Action::Drop(address));
+        }
+    }
+    let mut violation = None;
+    for (id, view) in (1..).map(NodeId).zip(views) {
+        if world.nodes().get(id).map(Node::view) != view {
+            violation.get_or_insert(Violation::new("The same state", id.to_string()));
+        }
+    }
+    (Scene { violation, ..Scene::default() }, actions::written(&done))
+}
+
+/// Writes down the first steps of a run, and then ends it.
+struct Beginning<N: Node> {
+    steps: u64,
+    extract: Extract<N>,
+    losses: Losses,
+    /// The view of each node after the last step; `None`: the node is down.
+    views: Vec<Option<N::View>>,
+}
+
+/// The messages that the network lost. A list of actions need not name them, but on the stage they would still be on their way.
+#[derive(Default)]
+struct Losses {
+    /// Messages that have not left their node yet, by the number of the step and of the effect.
+    waiting: BTreeMap<(u64, u32), Address>,
+    underway: BTreeMap<PacketId, Address>,
+    /// Each lost message, with the number of actions before its loss.
+    lost: Vec<(usize, Address)>,
+}
+
+impl<N: Node> Observer<N> for Beginning<N> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        if step.number >= self.steps {
+            // An observer can end a run by a violation only.
+            return Err(Violation::new("Recording", "no further step is needed"));
+        }
+        self.extract.observe(step, nodes)?;
+        let Losses { waiting, underway, lost } = &mut self.losses;
+        if let Place::Node(id) = step.place {
+            self.views[id.0 as usize - 1] = nodes.get(id).map(Node::view);
+            for (effect, number) in step.what.effects().iter().zip(0..) {
+                let Effect::Send(to, message) = effect else { continue };
+                let address = Address::new(step.place, Place::Node(*to), message.kind());
+                waiting
+                    .insert((step.number, number), address.saying(&Input::<N>::Message(id, message.clone())));
+            }
+        }
+        match &step.what {
+            What::Sent { packet, cause, effect, .. } => {
+                underway.extend(waiting.remove(&(*cause, *effect)).map(|address| (*packet, address)));
+            }
+            // The twin of a lost message may still arrive.
+            What::Duplicated { packet, .. } => drop(underway.remove(packet)),
+            What::Dropped { packet, .. } => {
+                lost.extend(underway.remove(packet).map(|address| (self.extract.actions().len(), address)));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}

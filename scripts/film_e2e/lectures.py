@@ -1,0 +1,90 @@
+"""What a class has to see in a film: captions, and what each node holds."""
+
+import re
+from collections.abc import Callable
+
+from film_e2e.browser import Browser
+from film_e2e.readings import Reading, frame, look, require, step, text
+
+
+def cells(browser: Browser, node: str, page: str = "document") -> list[str]:
+    """The cells of a node, each as its status and its text: `pending x=1`."""
+    frame(browser)
+    found: list[str] = browser.ask(
+        f"[...{page}.querySelectorAll(\"#rows [data-node='{node}'] .cell:not(.none)\")]"
+        ".map((it) => `${it.classList[1]} ${it.lastChild.textContent}`)"
+    )
+    return found
+
+
+def until_caption(browser: Browser, words: str) -> str:
+    """Goes from caption to caption, and returns the first one that matches."""
+    for _ in range(80):
+        said = text(browser, "#caption")
+        if re.search(words, said):
+            return said
+        browser.press("PageDown")
+    require(False, f"no caption says {words!r}")
+    return ""
+
+
+def check_raft(browser: Browser) -> None:
+    said = text(browser, "#caption")
+    require(re.fullmatch(r"n\d crashes", said), f"the film opens at {said!r}")
+    crashed = said[:2]
+    until_caption(browser, "stands in term 2")
+    leader = until_caption(browser, "LEADS TERM 2")[:2]
+    require(cells(browser, leader)[-1] == "pending no-op", "the new leader's first entry is not shown as open")
+    until_caption(browser, f"{leader} COMMITS")
+    require("committed no-op" in cells(browser, leader)[1:], "the entry is not shown as committed")
+    # A key works after a click on a button or in the transcript, which have keys of their own.
+    for clicked, key in (("closer", " "), ("transcript-title", "c"), ("transcript", "End")):
+        browser.click_on(f"document.getElementById('{clicked}')")
+        before = (step(browser), text(browser, "#play"))
+        browser.press(key)
+        require((step(browser), text(browser, "#play")) != before, f"{key!r} does nothing after a click on {clicked}")
+        browser.press(*([" "] if key == " " else []))
+    require(cells(browser, crashed)[-3] == cells(browser, leader)[-3], "the old leader has not caught up")
+    browser.press("o")
+    until_caption(browser, "LEADS TERM 2")
+    browser.ask("scrollTo(0, 0)")
+    frame(browser)
+
+
+def shows(caption: str, cell: str) -> Callable[[Browser], None]:
+    """Checks that a lecture opens at its cause, and that the node of a later caption has a cell."""
+
+    def check(browser: Browser) -> None:
+        require("opens at the cause" in text(browser, "#about"), f"it says {text(browser, '#about')!r}")
+        found = cells(browser, until_caption(browser, caption)[:2])
+        require(any(re.fullmatch(cell, it) for it in found), f"no cell is {cell!r}, of {found}")
+
+    return check
+
+
+def check_takeover(browser: Browser) -> None:
+    look(browser)
+    require("the first takeover" in text(browser, "#about"), f"it says {text(browser, '#about')!r}")
+    require(re.search("TAKES OVER|BEGINS BALLOT", text(browser, "#caption")), "the caption does not tell of it")
+
+
+def check_gaps(browser: Browser) -> None:
+    require("steps are left out" in text(browser, "#about"), "the run has no gaps")
+    browser.press("End")
+    frame(browser)
+    require(re.search(r"\d,\d{3} more", text(browser, "#rows")), "no long log is shown behind the gaps")
+
+
+def lecture(name: str, check: Callable[[Browser], None]) -> Reading:
+    return Reading(f"the lecture on {name}", f"run {name} --lecture --files none", check)
+
+
+LECTURES = {
+    "lecture-raft": lecture("raft", check_raft),
+    "lecture-2pc": lecture("2pc", shows("in doubt", "pending yes")),
+    "lecture-paxos": lecture("paxos", shows("(?i)chosen", "committed c.*")),
+    "lecture-crdt": lecture("crdt", shows("learns from", r"held \d#\d")),
+    "3pc": Reading("a takeover in 3pc", "run 3pc --seed 7 --ops 600 --sim-time 15s --files none", check_takeover),
+    "paxos-commit": Reading("a takeover in paxos-commit", "run paxos-commit --seed 7 --files none", check_takeover),
+    "gaps": Reading("a run with gaps", "run raft --seed 7 --ops 10000 --sim-time 120s --files none", check_gaps),
+}
