@@ -17,7 +17,7 @@ impl Recording {
             (Some(overwritten), _) => format!("{node}: {overwritten}"),
             // The algorithm's own caption tells of an ordinary write better.
             (None, Some(written)) if step.kind != Kind::Booted && !self.captions.contains_key(&place) => {
-                format!("{node} {written}")
+                format!("{node}: {written}")
             }
             _ => return,
         };

@@ -35,7 +35,7 @@ pub(crate) struct Change {
     pub rows: Vec<Drawn>,
 }
 
-/// What a step did to the rows of its node, in words that follow the node's name.
+/// What a step did to the rows of its node, in words.
 #[derive(Debug, Default)]
 pub(crate) struct News {
     pub overwritten: Option<String>,
@@ -96,7 +96,7 @@ fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot>
     for cell in &row.cells {
         let former = old.iter().find(|slot| slot.any().is_some_and(|it| it.has_place_of(cell)));
         let was = former.and_then(|slot| slot.cell.as_ref());
-        let replaced = was.filter(can_give_way).filter(|was| (&was.text, &was.of) != (&cell.text, &cell.of));
+        let replaced = was.filter(can_give_way).filter(|was| !was.is_same(cell));
         if let Some(was) = replaced {
             let by = if is_lost { "is lost".to_owned() } else { format!("is overwritten by {}", full(cell)) };
             news.overwritten.get_or_insert_with(|| format!("{} in {} {by}", full(was), place(row, was)));
@@ -107,12 +107,12 @@ fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot>
                 Status::Committed => ", committed",
                 Status::Aborted => ", aborted",
             };
-            news.written = Some(format!("has {} in {}{status}", cell.text, place(row, cell)));
+            news.written = Some(format!("{} has {}{status}", place(row, cell), cell.text));
         }
         let gone = replaced.map(|was| Gone { cell: was.clone(), is_lost });
         // A node that lost a cell in a crash may get the same cell again.
         let earlier = former.and_then(|slot| slot.gone.clone());
-        let earlier = earlier.filter(|gone| (&gone.cell.text, &gone.cell.of) != (&cell.text, &cell.of));
+        let earlier = earlier.filter(|gone| !gone.cell.is_same(cell));
         slots.push(Slot { cell: Some(cell.clone()), gone: gone.or(earlier) });
     }
     // Entries behind the end of a log that has become shorter have no successor.

@@ -72,26 +72,39 @@ fn cause(recording: &Recording) -> Option<Opening> {
     })
 }
 
-/// The first step at which a node comes to lead what another one led that is down now, such as a transaction.
+/// The first step at which a node comes to lead what another one led, such as a transaction. One whose former leader is down is preferred.
 fn takeover(recording: &Recording) -> Option<Opening> {
     let mut is_down = vec![false; recording.lanes.len()];
+    let mut ranks = vec![Rank::Plain; recording.lanes.len()];
     let mut leaders: HashMap<u32, usize> = HashMap::new();
+    let mut first = None;
     for (place, step) in recording.steps.iter().enumerate() {
         let Some(lane) = step.lane.map(|lane| lane as usize) else { continue };
         is_down[lane] = step.is_end() || is_down[lane] && step.view.is_none();
-        let view = step.view.map(|view| recording.views[view as usize]);
-        let Some(led) = view.filter(|view| view.rank == Rank::Leads).and_then(|view| view.epoch) else {
-            continue;
+        let Some(view) = step.view.map(|view| recording.views[view as usize]) else { continue };
+        let rank_before = std::mem::replace(&mut ranks[lane], view.rank);
+        let Some(led) = view.epoch.filter(|_| view.rank == Rank::Leads) else { continue };
+        let former = leaders.insert(led, lane);
+        let takes_over = match former {
+            Some(former) => former != lane && step.kind != Kind::Restated,
+            // The first leader may not have been seen, because it led several things or steps are missing. But it was asked by a client,
+            // and a node that begins to lead when its timer fires has waited for another one in vain.
+            None => step.kind == Kind::Timer && rank_before != Rank::Leads,
         };
-        let former = leaders.insert(led, lane).filter(|former| is_down[*former]);
-        if let Some(former) = former.filter(|_| step.kind != Kind::Restated) {
-            let (node, former) = (&recording.lanes[lane], &recording.lanes[former]);
-            let led = &recording.names.texts[led as usize];
-            let why = format!("the first takeover: {node} goes on with {led}, because {former} is down");
-            return Some(Opening { step: place, why });
+        if !takes_over {
+            continue;
         }
+        let (node, led) = (&recording.lanes[lane], &recording.names.texts[led as usize]);
+        let opening = |whom| Opening {
+            step: place,
+            why: format!("a takeover: {node} goes on with {led} in place of {whom}"),
+        };
+        if former.map_or_else(|| is_down.contains(&true), |former| is_down[former]) {
+            return Some(opening("a node that is down"));
+        }
+        first.get_or_insert_with(|| opening("a node that was silent"));
     }
-    None
+    first
 }
 
 fn first_who_waits(recording: &Recording) -> Option<Opening> {

@@ -96,7 +96,7 @@ impl Reading {
         let caption = self.interpreter.as_mut().and_then(|interpreter| interpreter.caption());
         // All nodes note the same when the run begins.
         if let Some(caption) = caption.filter(|_| step.at.0 > 0) {
-            recording.caption(place, &format!("{node} {caption}"));
+            recording.caption(place, &format!("{node}: {caption}"));
         }
         if self.has_rows && self.has_gap {
             return Ok(());

@@ -24,6 +24,8 @@ pub struct Cell {
     pub(crate) text: String,
     pub(crate) status: Status,
     pub(crate) of: Option<String>,
+    /// Whether the cell stays the same one when only its ballot changes.
+    pub(crate) is_vote: bool,
     pub(crate) name: Option<String>,
     /// The cell's place in a log.
     pub(crate) number: Option<u64>,
@@ -83,19 +85,31 @@ impl Row {
 
 impl Cell {
     pub fn new(text: impl Display, status: Status) -> Cell {
-        Cell { text: shortened(text.to_string()), status, of: None, name: None, number: None }
+        Cell { text: shortened(text.to_string()), status, of: None, is_vote: false, name: None, number: None }
     }
 
-    /// Names the term or ballot in which the cell was written: `term 2`. The cell gets the colour of the bands of that term.
+    /// Names the term in which the cell was written: `term 2`. The cell gets the colour of the bands of that term, and the same text in
+    /// another term overwrites it.
     #[must_use]
     pub fn of(self, term: impl Display) -> Cell {
         Cell { of: Some(term.to_string()), ..self }
+    }
+
+    /// Names the ballot of a vote: `ballot 2.1`. A later vote for the same text does not overwrite the cell.
+    #[must_use]
+    pub fn voted_in(self, ballot: impl Display) -> Cell {
+        Cell { is_vote: true, ..self.of(ballot) }
     }
 
     /// Names the cell's place in a row that is no log, such as the node whose vote it is.
     #[must_use]
     pub fn named(self, name: impl Display) -> Cell {
         Cell { name: Some(name.to_string()), ..self }
+    }
+
+    /// Whether both are the same entry or value, however certain each is.
+    pub(crate) fn is_same(&self, other: &Cell) -> bool {
+        self.text == other.text && (self.is_vote || self.of == other.of)
     }
 
     pub(crate) fn has_place_of(&self, other: &Cell) -> bool {

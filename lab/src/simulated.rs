@@ -268,8 +268,8 @@ pub trait Simulated: Algorithm {
         stage::as_json(text, &Self::request(client, 1, &mut Draws::new(0, Site::Workload, 0, 0)))
     }
 
-    /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By default, the node that
-    /// [faults prefer](Simulated::is_favourite) crashes and comes back.
+    /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By default, one node crashes and
+    /// comes back.
     const LECTURE: &'static str = lecture::CRASH;
 
     /// The events of a step that films call by another name, because their own says too little: the old name and the new one.

@@ -35,7 +35,7 @@ def check_raft(browser: Browser) -> None:
     until_caption(browser, "stands in term 2")
     leader = until_caption(browser, "LEADS TERM 2")[:2]
     require(cells(browser, leader)[-1] == "pending no-op", "the new leader's first entry is not shown as open")
-    until_caption(browser, f"{leader} COMMITS")
+    until_caption(browser, f"{leader}: COMMITS")
     require("committed no-op" in cells(browser, leader)[1:], "the entry is not shown as committed")
     # A key works after a click on a button or in the transcript, which have keys of their own.
     for clicked, key in (("closer", " "), ("transcript-title", "c"), ("transcript", "End")):
@@ -44,7 +44,8 @@ def check_raft(browser: Browser) -> None:
         browser.press(key)
         require((step(browser), text(browser, "#play")) != before, f"{key!r} does nothing after a click on {clicked}")
         browser.press(*([" "] if key == " " else []))
-    require(cells(browser, crashed)[-3] == cells(browser, leader)[-3], "the old leader has not caught up")
+    logs = [[cell.split(" ", 1)[1] for cell in cells(browser, node)] for node in (crashed, leader)]
+    require(len(logs[0]) > 5 and logs[0][:5] == logs[1][:5], f"the old leader has not caught up: {logs}")
     browser.press("o")
     until_caption(browser, "LEADS TERM 2")
     browser.ask("scrollTo(0, 0)")
@@ -64,7 +65,7 @@ def shows(caption: str, cell: str) -> Callable[[Browser], None]:
 
 def check_takeover(browser: Browser) -> None:
     look(browser)
-    require("the first takeover" in text(browser, "#about"), f"it says {text(browser, '#about')!r}")
+    require("opens at a takeover" in text(browser, "#about"), f"it says {text(browser, '#about')!r}")
     require(re.search("TAKES OVER|BEGINS BALLOT", text(browser, "#caption")), "the caption does not tell of it")
 
 
@@ -82,9 +83,9 @@ def lecture(name: str, check: Callable[[Browser], None]) -> Reading:
 LECTURES = {
     "lecture-raft": lecture("raft", check_raft),
     "lecture-2pc": lecture("2pc", shows("in doubt", "pending yes")),
-    "lecture-paxos": lecture("paxos", shows("(?i)chosen", "committed c.*")),
+    "lecture-paxos": lecture("paxos", shows("LEARNS", "committed c.*")),
     "lecture-crdt": lecture("crdt", shows("learns from", r"held \d#\d")),
-    "3pc": Reading("a takeover in 3pc", "run 3pc --seed 7 --ops 600 --sim-time 15s --files none", check_takeover),
+    "3pc": Reading("a takeover in 3pc", "run 3pc --seed 7 --files none", check_takeover),
     "paxos-commit": Reading("a takeover in paxos-commit", "run paxos-commit --seed 7 --files none", check_takeover),
     "gaps": Reading("a run with gaps", "run raft --seed 7 --ops 10000 --sim-time 120s --files none", check_gaps),
 }

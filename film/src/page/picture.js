@@ -21,6 +21,7 @@ export class Picture {
       farthest = Math.max(farthest, packets.end[packet] >= 0 ? packets.end[packet] : steps.count - 1);
       this.reach[place] = farthest;
     });
+    this.captioned = new Set(film.captions.map(([step]) => step));
     this.counts = new Map();
     for (let step = 0; step < steps.count; step++) {
       for (const [name] of events(film, step)) this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
@@ -376,6 +377,8 @@ export class Picture {
       // What a crash took is often what went wrong.
       const lost = film.steps.kind[step] === KIND.crashed ? lostRecords(film, step) : 0;
       if (lost) found.push({ count: 0, step, lane, text: `${plural(lost, 'record')} lost` });
+      // A class is shown only the steps that are worth a word.
+      if (film.lecture && !this.captioned.has(step)) continue;
       for (const event of events(film, step)) {
         const count = step === chosen.step ? 0 : this.counts.get(event[0]);
         found.push({ count, step, lane, text: film.spec ? event[0] : caption(event) });

@@ -5,7 +5,7 @@ import { make } from './panel.js';
 // By the numbers of `Status` in `film/src/rows.rs`: the class of a cell, and its words.
 const STATUSES = [['held', ''], ['pending', 'not yet committed'], ['committed', 'committed'], ['aborted', 'aborted']];
 // The width of a cell in a log, and of what stands left of the cells, in letters. `page.css` has the same.
-const CELL_EMS = 5.3, MARGIN_EMS = 17;
+const CELL_EMS = 6.2, MARGIN_EMS = 17;
 
 const part = (className, text, ...children) => Object.assign(make('span', text, ...children), { className });
 
@@ -86,7 +86,9 @@ export class Rows {
   cell({ text, status, of, name, number }, colors) {
     const [className, words] = STATUSES[status];
     const above = [number ?? name, of].filter((it) => it !== null);
-    const made = part(`cell ${className}`, null, make('small', above.join(' · ')), make('b', text));
+    // Beside a long number, "term 35" has room as "t35" only.
+    const label = above.join(' · '), short = label.length > 12 ? label.replace(/([a-z])[a-z]+ (?=\d)/, '$1') : label;
+    const made = part(`cell ${className}${text.length > 6 ? ' long' : ''}`, null, make('small', short), make('b', text));
     made.title = [...above, text, words].filter(Boolean).join(', ');
     const key = (of ?? '').split(' ').at(-1);
     if (of && !this.colours.has(key)) this.colours.set(key, this.colours.size);

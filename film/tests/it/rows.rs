@@ -7,14 +7,18 @@ use synod_protocol::NodeId;
 
 use crate::{booted, document, film, node, page, ticks, trace};
 
-/// Reads a log from the field `log` of a view, in which each entry is a text and a term.
+/// Reads a log from the field `log` of a view, in which each entry is a text and a term, or a ballot in quotation marks.
 #[derive(Debug, Default)]
 struct Logs(Value);
 
 fn log(entries: &Value) -> Vec<Row> {
     let entry = |number: u64| {
         let entry = &entries[number as usize - 1];
-        Some(Cell::new(entry[0].as_str()?, Status::Pending).of(format_args!("term {}", entry[1])))
+        let cell = Cell::new(entry[0].as_str()?, Status::Pending);
+        Some(match entry[1].as_str() {
+            Some(ballot) => cell.voted_in(ballot),
+            None => cell.of(format_args!("term {}", entry[1])),
+        })
     };
     vec![Row::log("log", 1..=entries.as_array().map_or(0, Vec::len) as u64, &entry)]
 }
@@ -101,6 +105,12 @@ fn an_entry_that_gives_way_stays_below_its_successor() {
 }
 
 #[test]
+fn a_later_vote_overwrites_only_another_value() {
+    let votes = [["a", "1.1"], ["a", "2.2"], ["b", "3.1"]].map(|vote| holds(json!([vote])));
+    assert_eq!(changes(&interpreted(&trace(&votes))), ["0: log a", "1: log a", "2: log b(was a)"]);
+}
+
+#[test]
 fn the_beginning_of_a_long_log_is_left_out_and_not_taken_for_overwritten() {
     let long = |length: usize| holds((0..length).map(|it| json!([it.to_string(), 1])).collect());
     let film = interpreted(&trace(&[long(30), long(1_000)]));
@@ -142,7 +152,7 @@ fn a_film_opens_at_a_takeover_and_a_lecture_at_its_cause() {
     };
     assert_eq!(
         opening(interpreted(&steps)),
-        "4 the first takeover: n2 goes on with c1.1, because n1 is down"
+        "4 a takeover: n2 goes on with c1.1 in place of a node that is down"
     );
     assert_eq!(opening(interpreted(&steps).for_a_lecture()), "2 the cause: n1 crashes");
 }

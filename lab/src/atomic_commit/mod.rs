@@ -164,7 +164,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         rows::typed(text)
     }
 
-    const LECTURE: &'static str = include_str!("lecture.toml");
+    const LECTURE: &'static str = P::LECTURE;
 
     fn summary() -> Box<dyn Summary<P>> {
         Box::new(story::CommitSummary::default())

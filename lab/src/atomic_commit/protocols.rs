@@ -29,6 +29,9 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
         Usual::default()
     }
 
+    /// The scenario of `synod run --lecture`.
+    const LECTURE: &'static str = include_str!("lecture.toml");
+
     /// How many of so many nodes must be up for every client to be answered.
     fn needed(nodes: u32) -> u32;
 
@@ -170,6 +173,9 @@ impl CommitProtocol for PaxosCommit {
         let usual = Usual::following::<Commit<Self>>(include_str!("lost-leaders.toml"));
         Usual { operations: 400, sim_time: Duration::from_secs(15), ..usual }
     }
+
+    /// Any node may lead a transaction here, and the moment of the other protocols' lecture strikes the client's home.
+    const LECTURE: &'static str = include_str!("lecture-paxos-commit.toml");
 
     /// A majority of the acceptors ends every transaction, and so every client is answered.
     fn needed(nodes: u32) -> u32 {

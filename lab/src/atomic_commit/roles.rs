@@ -48,16 +48,24 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
             What::Handled { view, .. } => view,
             _ => return None,
         };
+        let mut taken_over = None;
         for effect in step.what.effects() {
             let Effect::Event(event) = effect else { continue };
             if let CommitEvent::Began { txn, .. } = event {
                 self.coordinators.insert(*txn, id);
+            }
+            if let CommitEvent::TookOver { txn } = event {
+                taken_over = Some(*txn);
             }
             parts.saw(event);
         }
         // The vote may have been lost with its record.
         if view.prepared == 0 {
             parts.open.retain(|_, part| *part == Part::Leads);
+        }
+        // A takeover is rare, so its step shows it even if the node waits for another transaction.
+        if let Some(txn) = taken_over {
+            return Some(Role::new("coordinates", Rank::Leads).of(txn));
         }
         Some(parts.role(|txn| self.coordinators.get(&txn).copied().filter(|coordinator| *coordinator != id)))
     }

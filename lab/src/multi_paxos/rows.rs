@@ -19,6 +19,6 @@ pub(super) fn log(node: &MultiPaxosNode) -> Vec<Row> {
             },
         };
         let status = Status::committed_if(slot <= node.chosen().0);
-        Some(Cell::new(text, status).of(format_args!("ballot {}", vote.ballot)))
+        Some(Cell::new(text, status).voted_in(format_args!("ballot {}", vote.ballot)))
     })]
 }

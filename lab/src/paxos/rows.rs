@@ -7,7 +7,8 @@ use crate::film::{Cell, Row, Status};
 pub(super) fn register(node: &PaxosNode) -> Vec<Row> {
     let cell = |vote: &Vote<Proposal>| {
         let is_chosen = node.chosen().is_some_and(|chosen| chosen.value == vote.value);
-        Cell::new(vote.value, Status::committed_if(is_chosen)).of(format_args!("ballot {}", vote.ballot))
+        Cell::new(vote.value, Status::committed_if(is_chosen))
+            .voted_in(format_args!("ballot {}", vote.ballot))
     };
     let promised = Some(node.promised()).filter(|ballot| *ballot != Ballot::ZERO);
     vec![

@@ -117,6 +117,10 @@ impl Options {
         let node = node_knobs::turned(subject, &config, &self.set)
             .map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
         config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node));
+        if self.lecture {
+            // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
+            config.tolerance.needed = Some(config.nodes);
+        }
         Ok((config, node))
     }
 
@@ -129,6 +133,9 @@ impl Options {
         let mut config = Config::new(self.seed).with_faults(faults);
         (config.operations, config.safety) = (self.operations, self.sim_time);
         (config.nodes, config.clients) = (self.nodes, self.clients);
+        if self.lecture {
+            config.liveness.operations = 2;
+        }
         // The time between calls is chosen so that, if nothing goes wrong, the calls take four fifths of the time.
         let per_call = self.sim_time.mul_f64(0.8 * f64::from(self.clients) / self.operations as f64);
         let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
