@@ -77,8 +77,9 @@ impl Recording {
             self.holds(place, rows);
             known_until = place;
         });
-        if places.last() != Some(&known_until) {
-            self.forget_rows(known_until);
+        if let Some(&unknown) = places.iter().find(|place| **place > known_until) {
+            let gap = (known_until..unknown).find(|it| self.steps[*it].kind == Kind::Gap);
+            self.forget_rows(gap.unwrap_or(unknown));
         }
     }
 

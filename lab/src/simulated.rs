@@ -265,7 +265,8 @@ pub trait Simulated: Algorithm {
     /// # Errors
     /// The text is no request. The error has nothing but examples of requests, which the stage also shows in its empty box.
     fn typed(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
-        stage::as_json(text, &Self::request(client, 1, &mut Draws::new(0, Site::Workload, 0, 0)))
+        let _ = client;
+        stage::as_json(text, &Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0)))
     }
 
     /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By default, one node crashes and

@@ -12,7 +12,13 @@ from types import TracebackType
 from typing import Any, Self
 
 NAMES = ("chromium", "chromium-browser", "google-chrome")
-FLAGS = ("--headless", "--remote-debugging-pipe", "--no-first-run", "--hide-scrollbars", "--disable-background-networking")
+FLAGS = (
+    "--headless",
+    "--remote-debugging-pipe",
+    "--no-first-run",
+    "--hide-scrollbars",
+    "--disable-background-networking",
+)
 
 
 class Missing(Exception):

@@ -36,7 +36,7 @@ fn what_cannot_be_continued_says_what_can() {
     fs::write(here.join("other.html"), "<html></html>").expect("it is written");
     for (line, remedy) in [
         ("play film.html", "as in --step 120"),
-        ("play film.html --step 99999999", "choose an earlier step"),
+        ("play film.html --step 5000", "the last step of this run is"),
         ("play other.html --step 1", "film the run anew"),
         ("play raft --step 1", "name a film or a replay file"),
         ("run raft --lecture --swarm", "cannot be used with"),

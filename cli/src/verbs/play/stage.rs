@@ -40,6 +40,9 @@ const MOST_ROUNDS: usize = 12;
 /// More actions than these take a noticeable time to play again after each order.
 pub(super) const MOST_ACTIONS: usize = 20_000;
 
+/// The property that is violated when the calls of clients make no history that a checker can judge.
+const NO_HISTORY: &str = "Clients call in order";
+
 /// Who was cut off when: each entry has the step after which it holds, and the nodes.
 type Cuts = Vec<(u64, Vec<NodeId>)>;
 
@@ -257,7 +260,15 @@ impl Stage {
         let request = typed_request(self.subject, client, via, text).map_err(|examples| {
             format!("“{}” is no request of {}; these are: {examples}", text.trim(), self.subject.name)
         })?;
-        self.act(request)
+        let was_violated = self.scene.violation.is_some();
+        self.act(request)?;
+        // Some checkers need each value to be written once. A request that breaks this is the typist's mistake, and not the algorithm's.
+        let unfit = self.scene.violation.clone().filter(|it| !was_violated && it.property == NO_HISTORY);
+        let Some((violation, before)) = unfit.and_then(|it| Some((it, self.before.pop()?))) else {
+            return Ok(());
+        };
+        self.return_to(before);
+        Err(format!("“{}” cannot be judged: {}", text.trim(), violation.story))
     }
 
     /// Lets the cluster go on until it is silent, or, for a single step, until something happens that has a caption.

@@ -13,13 +13,25 @@ const MOST_STEPS: u64 = 5 * MOST_ACTIONS as u64;
 /// What happened up to a step, and a warning if the stage cannot show the same state as the film.
 ///
 /// # Errors
-/// The step lies too far into the run.
+/// The run has no such step, or it lies too far into the run.
 pub(super) fn until(
     subject: &Subject,
     run: &Counterexample,
     step: u64,
 ) -> Result<(Counterexample, String), String> {
     let mut played = Counterexample { violation: nothing("directed by hand"), ..run.clone() };
+    let length = match &run.course {
+        Course::Timed(config) => {
+            (subject.run)(config, &run.node).map_err(|error| error.to_string())?.counts.steps
+        }
+        Course::Actions(_) => count(&trace_of(subject, run)),
+    };
+    if step >= length {
+        return Err(format!(
+            "the last step of this run is {}; choose an earlier step",
+            length.saturating_sub(1)
+        ));
+    }
     if !run.needs_timing() {
         let actions = actions_until(subject, run, 0, step);
         lines(&mut played).truncate(actions);
@@ -53,16 +65,21 @@ pub(super) fn actions_until(subject: &Subject, played: &Counterexample, least: u
     let (mut low, mut high) = (least, played.actions().len());
     while low < high {
         let middle = low.midpoint(high);
-        let (mut first, mut trace) = (played.clone(), Vec::new());
+        let mut first = played.clone();
         lines(&mut first).truncate(middle);
-        (subject.stage)(&first, &GoOn::default(), &mut trace);
-        if count(&trace) > step {
+        if count(&trace_of(subject, &first)) > step {
             high = middle;
         } else {
             low = middle + 1;
         }
     }
     low
+}
+
+fn trace_of(subject: &Subject, played: &Counterexample) -> Vec<u8> {
+    let mut trace = Vec::new();
+    (subject.stage)(played, &GoOn::default(), &mut trace);
+    trace
 }
 
 /// How many steps a trace of the stage has: one for each line after its header.

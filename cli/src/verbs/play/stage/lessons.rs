@@ -104,6 +104,9 @@ fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
         for example in examples.split(", ") {
             order(&mut stage, json!({ "ask": example, "node": 2 }));
         }
+        if entry.name() == "2pc" {
+            assert!(refusal(&mut stage, json!({ "ask": "x=1", "node": 2 })).contains("only once"));
+        }
         let said = refusal(&mut stage, json!({ "ask": "what?", "node": 2 }));
         assert_eq!(said, format!("“what?” is no request of {}; these are: {examples}", entry.name()));
         assert!(refusal(&mut stage, json!({ "ask": "x=1", "node": 9 })).contains("choose one that is up"));
