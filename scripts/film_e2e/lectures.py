@@ -73,7 +73,7 @@ def check_gaps(browser: Browser) -> None:
     require("steps are left out" in text(browser, "#about"), "the run has no gaps")
     browser.press("End")
     frame(browser)
-    require(re.search(r"\d,\d{3} more", text(browser, "#rows")), "no long log is shown behind the gaps")
+    require(re.search(r"\d,\d{3} earlier", text(browser, "#rows")), "no long log is shown behind the gaps")
 
 
 def lecture(name: str, check: Callable[[Browser], None]) -> Reading:

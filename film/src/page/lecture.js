@@ -29,6 +29,7 @@ export function showCaption(target, film, step) {
   const caption = film.captions[captionAt(film, step)];
   target.textContent = target.title = caption ? captionText(film, caption) : '';
   target.className = caption && caption[0] < step && !stageAround() ? 'earlier' : '';
+  target.classList.toggle('long', target.scrollWidth > target.clientWidth);
 }
 
 // A film has no program behind it, so it tells the command that opens the stage. The command reads the run from this very file.

@@ -20,7 +20,7 @@ export class Rows {
     this.colours = new Map([...film.epochs].map(([name, place]) => [film.names[name].split(' ').at(-1), place]));
     this.isEmpty = !film.changes.length;
     // Room for overwritten cells is kept from the beginning, so that the picture below stays in its place.
-    target.classList.toggle('with-gone', this.slots.some(({ gone }) => gone));
+    this.hasGone = this.changes.map((changes) => changes.some(([, , rows]) => rows.some(([, , slots]) => slots.some((slot) => this.slots[slot].gone))));
   }
 
   // The rows of a node after a step.
@@ -54,6 +54,7 @@ export class Rows {
     const name = part('who', null, make('b', film.lanes[lane]), ' ', part('bad', side ?? ''), make('small', who));
     const line = make('li', null, name, ...(rows.length ? rows : [part('more', view < 0 ? '' : 'nothing to show')]));
     line.className = view < 0 ? 'down' : '';
+    line.classList.toggle('with-gone', this.hasGone[lane]);
     line.dataset.node = film.lanes[lane];
     return line;
   }
@@ -70,7 +71,7 @@ export class Rows {
       hidden = Math.max(more, from - 1);
     }
     const cells = shown.map((slot) => (slot === undefined ? part('slot', '') : this.slot(this.slots[slot], !before.has(slot), colors)));
-    const title = part('name', name, part('more', hidden ? `${hidden.toLocaleString('en')} more` : slots.length ? '' : 'empty'));
+    const title = part('name', name, part('more', hidden ? `${hidden.toLocaleString('en')} ${last === null && slots.length ? 'more' : 'earlier'}` : slots.length ? '' : 'empty'));
     return part(last === null ? 'row' : 'row log', null, title, ...cells);
   }
 
