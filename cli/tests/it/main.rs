@@ -15,6 +15,7 @@ mod check;
 mod films;
 mod lecture;
 mod chain;
+mod raft;
 mod stories;
 mod compat;
 mod otlp;
