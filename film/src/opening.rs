@@ -16,13 +16,16 @@ pub(crate) struct Opening {
     pub why: String,
 }
 
-/// The step that broke a property; else the first change of leader; else the first node that can do nothing until another one speaks; else
-/// what happened least often.
-pub(crate) fn opening(recording: &Recording, broken_at: Option<usize>) -> Opening {
+/// The step that broke a property; else, in a lecture, the cause of what follows; else the first change of leader, or of whoever leads a
+/// transaction; else the first node that can do nothing until another one speaks; else what happened least often.
+pub(crate) fn opening(recording: &Recording, broken_at: Option<usize>, is_lecture: bool) -> Opening {
     if let Some(step) = broken_at {
         return Opening { step, why: "the violation".to_owned() };
     }
-    change_of_leader(recording)
+    let cause = if is_lecture { cause(recording) } else { None };
+    cause
+        .or_else(|| change_of_leader(recording))
+        .or_else(|| takeover(recording))
         .or_else(|| first_who_waits(recording))
         .or_else(|| rarest_event(recording))
         .or_else(|| first_fault(recording))
@@ -54,6 +57,54 @@ fn change_of_leader(recording: &Recording) -> Option<Opening> {
         }
     }
     None
+}
+
+/// The first crash or partition.
+fn cause(recording: &Recording) -> Option<Opening> {
+    recording.steps.iter().enumerate().find_map(|(place, step)| {
+        let what = match step.kind {
+            Kind::Crashed => format!("{} crashes", recording.lanes[step.lane? as usize]),
+            Kind::Fault => Some(recording.names.texts[step.detail as usize].to_string())
+                .filter(|fault| fault.starts_with("cut "))?,
+            _ => return None,
+        };
+        Some(Opening { step: place, why: format!("the cause: {what}") })
+    })
+}
+
+/// The first step at which a node comes to lead what another one led, such as a transaction. One whose former leader is down is preferred.
+fn takeover(recording: &Recording) -> Option<Opening> {
+    let mut is_down = vec![false; recording.lanes.len()];
+    let mut ranks = vec![Rank::Plain; recording.lanes.len()];
+    let mut leaders: HashMap<u32, usize> = HashMap::new();
+    let mut first = None;
+    for (place, step) in recording.steps.iter().enumerate() {
+        let Some(lane) = step.lane.map(|lane| lane as usize) else { continue };
+        is_down[lane] = step.is_end() || is_down[lane] && step.view.is_none();
+        let Some(view) = step.view.map(|view| recording.views[view as usize]) else { continue };
+        let rank_before = std::mem::replace(&mut ranks[lane], view.rank);
+        let Some(led) = view.epoch.filter(|_| view.rank == Rank::Leads) else { continue };
+        let former = leaders.insert(led, lane);
+        let takes_over = match former {
+            Some(former) => former != lane && step.kind != Kind::Restated,
+            // The first leader may not have been seen, because it led several things or steps are missing. But it was asked by a client,
+            // and a node that begins to lead when its timer fires has waited for another one in vain.
+            None => step.kind == Kind::Timer && rank_before != Rank::Leads,
+        };
+        if !takes_over {
+            continue;
+        }
+        let (node, led) = (&recording.lanes[lane], &recording.names.texts[led as usize]);
+        let opening = |whom| Opening {
+            step: place,
+            why: format!("a takeover: {node} goes on with {led} in place of {whom}"),
+        };
+        if former.map_or_else(|| is_down.contains(&true), |former| is_down[former]) {
+            return Some(opening("a node that is down"));
+        }
+        first.get_or_insert_with(|| opening("a node that was silent"));
+    }
+    first
 }
 
 fn first_who_waits(recording: &Recording) -> Option<Opening> {

@@ -22,6 +22,8 @@ pub(super) struct Options {
     pub(super) faults: Option<Vec<Fault>>,
     /// The seed draws the whole run, as in a sweep.
     pub(super) swarm: bool,
+    /// The defaults are those of the algorithm's lecture.
+    pub(super) lecture: bool,
     /// The path of the scenario, and the scenario.
     pub(super) scenario: Option<(PathBuf, Scenario)>,
     /// Knobs that are set after all others.
@@ -37,14 +39,22 @@ pub(super) struct Options {
 impl Options {
     pub(super) fn new(args: &RunArgs, seed: u64) -> Result<Options, Failure> {
         let entry = args.algorithm;
-        let usual = usual(args);
+        let usual = match args.lecture {
+            true => entry.lecture().map_err(|error| {
+                Failure::usage(anyhow::anyhow!(
+                    "--lecture: `Simulated::LECTURE` of {}: {error}",
+                    entry.name()
+                ))
+            })?,
+            false => usual(args),
+        };
         let nodes = args.nodes.unwrap_or(usual.nodes);
         let scenario = match &args.scenario {
             Some(file) => Some((file.clone(), read_scenario(entry, file)?)),
             None => None,
         };
         // A scenario sets knobs of its own, and a swarm draws them. Options of the command line replace those.
-        let has_others = scenario.is_some() || args.swarm;
+        let has_others = scenario.is_some() || args.swarm || args.lecture;
         let over = |name: &str, value: Option<String>| {
             value.filter(|_| has_others).map(|value| (name.to_owned(), value))
         };
@@ -60,6 +70,7 @@ impl Options {
             seed,
             faults: args.faults.clone().map(|faults| faults.0),
             swarm: args.swarm,
+            lecture: args.lecture,
             scenario,
             set: node_knobs::named(&entry.subject, set),
             nodes,
@@ -106,6 +117,10 @@ impl Options {
         let node = node_knobs::turned(subject, &config, &self.set)
             .map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
         config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node));
+        if self.lecture {
+            // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
+            config.tolerance.needed = Some(config.nodes);
+        }
         Ok((config, node))
     }
 
@@ -118,6 +133,9 @@ impl Options {
         let mut config = Config::new(self.seed).with_faults(faults);
         (config.operations, config.safety) = (self.operations, self.sim_time);
         (config.nodes, config.clients) = (self.nodes, self.clients);
+        if self.lecture {
+            config.liveness.operations = 2;
+        }
         // The time between calls is chosen so that, if nothing goes wrong, the calls take four fifths of the time.
         let per_call = self.sim_time.mul_f64(0.8 * f64::from(self.clients) / self.operations as f64);
         let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
@@ -161,6 +179,9 @@ impl Options {
         if self.swarm {
             command += " --swarm";
         }
+        if self.lecture {
+            command += " --lecture";
+        }
         // Without a list of faults, the algorithm's own run may follow a scenario.
         let is_default = self.scenario.is_none() && (self.entry.usual)().scenario.is_none();
         if let Some(faults) = &self.faults
@@ -179,7 +200,7 @@ impl Options {
         for (flag, knob, value, _) in flags.into_iter().filter(|(_, _, value, usual)| value != usual) {
             command += &format!(" {flag} {value}");
             // With a scenario or a swarm, a flag replaces a knob that those have set.
-            let has_others = self.scenario.is_some() || self.swarm;
+            let has_others = self.scenario.is_some() || self.swarm || self.lecture;
             set.retain(|turned| !has_others || *turned != (knob.to_owned(), value.clone()));
         }
         command + &again::knobs(&set)
