@@ -5,12 +5,16 @@
 pub(crate) mod first;
 pub(crate) mod found;
 mod narrow;
+mod pairs;
 mod set;
 mod shrink;
 
 use std::collections::BTreeSet;
 
-use self::shrink::{Stuck, shrink};
+use self::{
+    narrow::Narrowed,
+    shrink::{Stuck, shrink},
+};
 use crate::{
     DataType, History, Op, Options, Output, Violation,
     model::AnyObject,
@@ -23,7 +27,7 @@ use crate::{
     },
 };
 
-/// The violation that a refutation of this object shows. `wrong` is the answer without which there would be none, if that is known.
+/// Turns a refutation of this object into a small counterexample and a sentence. `wrong` is the first wrong answer, if it is known.
 pub(crate) fn explain(
     history: &History,
     object: &Object,
@@ -33,18 +37,20 @@ pub(crate) fn explain(
 ) -> Violation {
     let stuck = wrong.unwrap_or(refutation.stuck);
     if refutation.core.len() > FEW
-        && let Some(core) = narrow::narrow(history, object, stuck, refutation.core.len(), options)
+        && let Some(Narrowed { core, remark }) =
+            narrow::narrow(history, object, stuck, refutation.core.len(), options)
     {
         let mut violation = unexplained(history, object, Refutation { core, stuck, states: Vec::new() });
         violation.reason += &match violation.counterexample.len() {
             1 => ": nothing that was called by then explains it".to_owned(),
             count => format!(", whatever the order of these {count} operations"),
         };
+        violation.reason.extend(remark.map(|remark| format!(": {remark}")));
         return violation;
     }
     let cut = shrink(history, object, refutation.core, options);
     let found = cut.stuck().unwrap_or_else(|| {
-        // If this takes too long to find out, it is the operation that stopped the first search, or else the last one that returned.
+        // The search of the kept operations took too long. So blame the operation that stopped the first search, or else the last return.
         let returned = |&&local: &&u32| Some(cut.get(local).returned).filter(|&at| at < u64::MAX);
         let last = *cut.kept.iter().max_by_key(returned).expect("nothing at all is linearizable");
         let operation = if cut.kept.contains(&refutation.stuck) { refutation.stuck } else { last };
@@ -163,7 +169,7 @@ enum Attempted {
 
 /// Searches for an order within this number of steps. Also returns how many steps it took.
 fn attempt(model: &AnyObject, task: Task<Op, Output>, steps: u64, options: &Options) -> (Attempted, u64) {
-    // Of a few operations it is worth while to know exactly where they get stuck.
+    // Only the exhaustive sequence tells exactly where the operations get stuck, and it is cheap if they are few.
     let sequence = if task.intervals.len() <= 64 { Sequence::Exhaustive } else { Sequence::EarliestReturn };
     let mut search = task.problem(model).search(sequence);
     let attempted = match run_within(&mut *search, steps, options) {

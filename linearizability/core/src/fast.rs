@@ -2,11 +2,12 @@
 //!
 //! Deciding linearizability is NP-complete even for one register (Gibbons & Korach 1997), but what makes it so is
 //! not knowing which write a read saw. When values are unambiguous, a register is a matter of intervals on a
-//! line, and so are a queue, a stack, a priority queue and a log.
+//! line, and so are a queue, a stack, a priority queue and a log. Of a [`bank`], one pass refutes a read with a wrong total.
 //!
 //! Every path here ends in an order, or in a few operations that are not linearizable by themselves, or in
 //! "does not apply"; then the search decides. Monitors of this kind have been published and found unsound
 //! (Abdulla et al. 2025), so orders and cores are both checked against the definition by the tests.
+pub(crate) mod bank;
 mod lives;
 mod log;
 mod priority_queue;
@@ -95,6 +96,7 @@ pub(crate) fn judge(history: &History, object: &Object) -> Shortcut {
         DataType::PriorityQueue => priority_queue::judge(operations),
         DataType::AppendLog => log::judge(operations),
         DataType::Set if !history.is_split_by_element() => set::judge(operations),
+        DataType::Bank => bank::judge(operations),
         // The other types need a search, and have one of their own in `specialized`.
         _ => Shortcut::DoesNotApply,
     }

@@ -1,5 +1,9 @@
 //! Which answer of a history is said to be wrong, and what is said of it.
-use synod_linearizability::{History, Options, ReadOptions, Verdict, Violation, check};
+use std::time::Duration;
+
+use synod_linearizability::{
+    History, HistoryBuilder, Op, Operation, Options, Output, ReadOptions, Value, Verdict, Violation, check,
+};
 
 fn violation(text: &str) -> Violation {
     let history = History::read(text, &ReadOptions::default());
@@ -114,4 +118,83 @@ fn it_is_said_where_a_value_cannot_have_come_from() {
 fn a_refused_request_is_a_failed_write() {
     let rows = "client,op,key,value,start,end,status\n1,put,x,5,1,2,403\n2,get,x,5,3,4,200";
     assert_eq!(violation(rows).mistake.as_deref(), Some("only line 2 wrote it, and that failed"));
+}
+
+/// A bank with two accounts. Thirty transfers get no answer, and then two reads follow.
+fn bank(reads: [[i64; 2]; 2]) -> HistoryBuilder {
+    let mut builder = HistoryBuilder::default();
+    for client in 0..30 {
+        let transfer = Op::Transfer { from: client % 2, to: 1 - client % 2, amount: 2 + 2 * client };
+        builder.push(Operation::called(client.into(), 0, transfer)).unwrap();
+    }
+    for (at, balances) in [10, 20].into_iter().zip(reads) {
+        let found = Output::Array(balances.map(Value::from).to_vec());
+        builder.push(Operation::called(30, at, Op::Read).returned(at + 1, found)).unwrap();
+    }
+    builder
+}
+
+fn within_steps(builder: HistoryBuilder) -> Violation {
+    match check(&builder.finish().unwrap(), &Options::default().steps(10)) {
+        Verdict::NotLinearizable(violation) => *violation,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_wrong_total_of_a_bank_needs_no_search() {
+    let lost = within_steps(bank([[400, 400], [400, 377]]).initial(400.into()));
+    assert_eq!((lost.mistake.as_deref(), lost.counterexample), (Some("it sums to 777, not 800"), vec![31]));
+    assert!(!lost.reason.contains("earlier"), "{}", lost.reason);
+    // If nobody knows what the accounts had at first, the first read tells the total.
+    let lost = within_steps(bank([[400, 400], [400, 377]]).open_start());
+    assert_eq!(lost.mistake.as_deref(), Some("it sums to 777, not 800 as line 31 does"));
+    assert_eq!(lost.counterexample, [30, 31]);
+}
+
+#[test]
+fn an_answer_before_a_wrong_total_is_named_if_it_is_wrong() {
+    let read = |at: u64, found: &str| {
+        format!(r#"{{"client":1,"call":{at},"return":{},"op":{{"f":"read"}},"output":{found}}}"#, at + 1)
+    };
+    let paid =
+        r#"{"client":1,"call":0,"return":1,"op":{"f":"transfer","from":0,"to":1,"amount":5},"output":true}"#;
+    let stale = violation(&[paid, &read(2, "[10,10]"), &read(4, "[5,10]")].join("\n"));
+    assert_eq!(stale.stuck, 1);
+    assert!(stale.reason.ends_with("; later, line 3 sums to 15, not 20"), "{stale}");
+}
+
+/// No even amounts lead to the odd balances of the first read, but only a search finds that out.
+#[test]
+fn it_is_said_if_an_earlier_answer_may_be_wrong() {
+    let history = bank([[399, 401], [400, 377]]).initial(400.into()).finish().unwrap();
+    assert_eq!(crate::violation(&history).unwrap().stuck, 30);
+    let verdict = check(&history, &Options::default().timeout(Duration::ZERO));
+    let Verdict::NotLinearizable(lost) = verdict else { panic!("{verdict:?}") };
+    assert_eq!(lost.stuck, 31);
+    assert!(
+        lost.reason.ends_with("; an earlier answer may be wrong, too: the search for one was cut short"),
+        "{lost}"
+    );
+}
+
+/// The last call before the wrong read is a read that still has the element, because it overlaps the remove.
+#[test]
+fn a_set_is_explained_by_the_last_changes_of_one_element() {
+    let has = |elements: &[i64]| Output::Array(elements.iter().map(|&element| element.into()).collect());
+    let mut operations = Vec::new();
+    for round in 0..300 {
+        let element = Value::from(3 + round as i64 % 2);
+        let op = if round % 4 < 2 { Op::Add(element) } else { Op::Remove(element) };
+        operations.push(Operation::called(0, 2 * round, op).returned(2 * round + 1, Output::Bool(true)));
+    }
+    operations.extend([
+        Operation::called(0, 1_000, Op::Add(3.into())).returned(1_001, Output::Bool(true)),
+        Operation::called(0, 1_002, Op::Remove(3.into())).returned(1_005, Output::Bool(true)),
+        Operation::called(1, 1_003, Op::Read).returned(1_004, has(&[3])),
+        Operation::called(1, 1_006, Op::Read).returned(1_007, has(&[3])),
+    ]);
+    let kept = crate::violation(&History::new(operations).unwrap()).unwrap();
+    assert!(kept.stuck == 303 && kept.counterexample == [300, 301, 303], "{kept:?}");
+    assert!(kept.reason.contains("it has 3"), "{kept}");
 }

@@ -10,18 +10,22 @@ use crate::{
     History, Options, Violation,
     check::refute,
     explain::{MANY, explain, found::mistake},
+    fast::bank::WrongTotal,
     hash::FastMap,
     history::Packed,
     objects::{self, Object},
     refutation::Refutation,
 };
 
-/// How many more steps than the verdict the search in the history at one answer may take. If they are not enough, the history counts as
-/// right until then.
+/// One probe judges the history as it was after one answer. It may take this many steps more than the verdict took. If it is not decided
+/// by then, the halving goes on among the later answers, and the reason says that an earlier one may be wrong.
 const STEPS: u64 = 300_000;
-/// All these searches together may take so many steps, and those of so many verdicts.
+/// All probes together may take `EFFORT` steps, plus `VERDICTS` times the steps of the verdict.
 const EFFORT: u64 = 3_000_000;
 const VERDICTS: u64 = 4;
+
+/// The end of a reason, if a probe that was not decided leaves open whether the named answer is the first wrong one.
+const MAY_NOT_BE_FIRST: &str = "; an earlier answer may be wrong, too: the search for one was cut short";
 
 /// When an operation was answered, and its number.
 type Moment = (u64, usize);
@@ -31,7 +35,7 @@ const END: Moment = (u64::MAX, usize::MAX);
 
 /// Operations that contradict each other.
 struct Contradiction {
-    /// The answer after which they do, if what was answered later is open.
+    /// The contradiction exists right after this answer, when all later answers are still open.
     at: Moment,
     core: Vec<usize>,
     /// The operation that the check could not get past.
@@ -46,7 +50,7 @@ impl Contradiction {
     }
 }
 
-/// The violation at the first wrong answer of a history, if a check of so many `steps` has `found` one on this object.
+/// Finds and explains the first wrong answer of a history. A check that took `steps` has `found` some violation on this object.
 pub(crate) fn violation(
     history: &History,
     object: &Object,
@@ -55,15 +59,22 @@ pub(crate) fn violation(
     options: &Options,
 ) -> Violation {
     let (each, steps) = (STEPS.saturating_add(steps), EFFORT.saturating_add(steps.saturating_mul(VERDICTS)));
-    let mut search = Search { history, options, each, steps, is_cut_short: false };
+    let mut search = Search { history, options, each, steps };
     let everything = (0..history.len()).collect::<Vec<_>>();
     let mut object = object.operations.iter().map(|&number| number as usize).collect::<Vec<_>>();
+    let wrong_total = WrongTotal::first(history, object.iter().copied());
     let mut found = search.first(&object, Contradiction::new(END, found));
+    let mut are_others_right = true;
     while everything.len() > object.len() {
         // Another object may have gone wrong before.
         let before = search.moments(&everything).filter(|moment| *moment < found.at).max();
-        let Some(earlier) = before.and_then(|before| search.contradiction(&everything, before)) else {
-            break;
+        let earlier = match before.map_or(Probe::Right, |before| search.probe(&everything, before)) {
+            Probe::Wrong(earlier) => earlier,
+            Probe::Right => break,
+            Probe::NotDecided => {
+                are_others_right = false;
+                break;
+            }
         };
         let name = history.object(earlier.core[0]);
         object = everything.iter().copied().filter(|&number| history.object(number) == name).collect();
@@ -71,76 +82,98 @@ pub(crate) fn violation(
     }
     let mut violation = Past::new(history, &object, found.at).explained(&found, options);
     let wrong = violation.stuck;
-    let Some(mistake) = mistake(history, &object, wrong) else { return violation };
-    let fits = if violation.counterexample.len() == 1 { "is possible in no order" } else { "fits nowhere" };
-    violation.reason = format!("line {}: {} {fits}: {mistake}", history.line(wrong), history.shown(wrong));
-    violation.mistake = Some(mistake);
+    if let Some(mistake) = mistake(history, &object, wrong) {
+        let fits =
+            if violation.counterexample.len() == 1 { "is possible in no order" } else { "fits nowhere" };
+        violation.reason =
+            format!("line {}: {} {fits}: {mistake}", history.line(wrong), history.shown(wrong));
+        violation.mistake = Some(mistake);
+    }
+    // A wrong total is easier to see than whatever went wrong before it.
+    if let Some(later) = wrong_total.filter(|later| later.read != wrong) {
+        violation.reason +=
+            &format!("; later, line {} {}", history.line(later.read), later.in_words(history));
+    }
+    if !(found.is_first && are_others_right) {
+        violation.reason += MAY_NOT_BE_FIRST;
+    }
     violation
 }
 
 struct Search<'a> {
     history: &'a History,
     options: &'a Options,
-    /// The most steps of one search.
+    /// The most steps of one probe.
     each: u64,
-    /// What is left of the effort.
+    /// The steps that are left for all probes.
     steps: u64,
-    /// Whether some check found out nothing because it would have taken too long.
-    is_cut_short: bool,
+}
+
+/// What is known of a history as it was right after one answer.
+enum Probe {
+    Right,
+    Wrong(Contradiction),
+    NotDecided,
 }
 
 impl Search<'_> {
-    /// When these operations were answered, as far as they were.
+    /// The moments of the answers of these operations. Operations without an answer have none.
     fn moments(&self, numbers: &[usize]) -> impl Iterator<Item = Moment> {
         let packed = self.history.packed();
         let answered = numbers.iter().filter(|number| !packed[**number].is_open());
         answered.map(|&number| (packed[number].returned, number))
     }
 
-    /// The contradiction between operations on one object that is there first, if this one is there.
+    /// Finds the earliest contradiction among the operations on one object. `found` is a contradiction among them that is known.
     fn first(&mut self, object: &[usize], mut found: Contradiction) -> Contradiction {
         let mut moments = self.moments(object).filter(|moment| *moment <= found.at).collect::<Vec<_>>();
         moments.sort_unstable();
-        // How many answers there are when the last of these operations has one.
+        // Counts the answers up to the last answer of `core`.
         let needed = |core: &[usize]| {
             let last = self.moments(core).filter(|moment| *moment <= found.at).max();
             last.map_or(0, |last| moments.partition_point(|moment| *moment <= last))
         };
-        // After so many answers there is an order, and after so many there is none.
+        // The first `right` answers are taken to have an order, and the first `wrong` answers have none.
         let (mut right, mut wrong) = (0, moments.len());
-        // A few operations mostly contradict each other as soon as the last is answered, and many where the search got stuck. So the
-        // strides grow from there, until they leave the range and halving takes over.
+        let mut is_right_proved = true;
+        // The first wrong answer is usually the last answer of a small core, or, of a large core, the one at which the search got stuck.
+        // So the probes begin there, and move away in growing strides. Once a stride leaves the range, halving takes over.
         let guess = if found.core.len() > MANY { needed(&[found.stuck]) } else { needed(&found.core) };
         let (mut guess, mut stride) = (guess.min(wrong - 1), 1_usize);
         while wrong - right > 1 {
             let next =
                 if (right + 1..wrong).contains(&guess) { guess } else { usize::midpoint(right, wrong) };
-            match self.contradiction(object, moments[next - 1]) {
-                Some(earlier) => (wrong, found, guess) = (next, earlier, next.saturating_sub(stride)),
-                None => (right, guess) = (next, next.saturating_add(stride)),
+            match self.probe(object, moments[next - 1]) {
+                Probe::Wrong(earlier) => (wrong, found, guess) = (next, earlier, next.saturating_sub(stride)),
+                probe => {
+                    is_right_proved = matches!(probe, Probe::Right);
+                    (right, guess) = (next, next.saturating_add(stride));
+                }
             }
             stride = stride.saturating_mul(4);
         }
-        if !self.is_cut_short {
+        if is_right_proved {
             (found.at, found.is_first) = (moments[wrong - 1], true);
         }
         found
     }
 
-    /// Some contradiction that is there after an answer, as far as one is found with the steps that are left.
-    fn contradiction(&mut self, numbers: &[usize], at: Moment) -> Option<Contradiction> {
+    /// Judges these operations as they were right after an answer, with the steps that are left.
+    fn probe(&mut self, numbers: &[usize], at: Moment) -> Probe {
         self.steps = self.steps.saturating_sub(numbers.len() as u64);
         if self.steps == 0 || !self.options.has_time() {
-            self.is_cut_short = true;
-            return None;
+            return Probe::NotDecided;
         }
         let steps = self.each.min(self.steps);
         let options = self.options.clone().steps(steps).explain(false);
         let past = Past::new(self.history, numbers, at);
         let (found, steps) = refute(&past.history, &options);
         self.steps = self.steps.saturating_sub(steps);
-        self.is_cut_short |= found.is_err();
-        Some(Contradiction::new(at, past.told(found.ok()??)))
+        match found {
+            Ok(Some(violation)) => Probe::Wrong(Contradiction::new(at, past.told(violation))),
+            Ok(None) => Probe::Right,
+            Err(_) => Probe::NotDecided,
+        }
     }
 }
 
@@ -159,7 +192,7 @@ impl Past {
         Past { history: history.restricted_to(&numbers).with_open(is_open), numbers }
     }
 
-    /// Explains a contradiction between operations on one object, which are all that there are.
+    /// Explains a contradiction. All operations of this past must be on one object.
     fn explained(self, found: &Contradiction, options: &Options) -> Violation {
         let objects = objects::split(&self.history);
         let [object] = &objects[..] else { unreachable!("these are the operations on one object") };

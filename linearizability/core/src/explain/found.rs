@@ -1,6 +1,7 @@
 //! What is wrong with what an operation found: what it lacks, or has and should not.
 use crate::{
     DataType, History, Value,
+    fast::bank::WrongTotal,
     function::Function,
     hash::FastSet,
     history::{Answer, Packed},
@@ -10,12 +11,15 @@ use crate::{
 /// Says what is wrong with the answer of an operation, if that shows without an order of the others. `object` has the numbers of all
 /// operations on the same object.
 pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Option<String> {
+    if history.data_type() == DataType::Bank {
+        let wrong =
+            WrongTotal::first(history, object.iter().copied()).filter(|wrong| wrong.read == number)?;
+        return Some(format!("it {}", wrong.in_words(history)));
+    }
     let finder = &history.packed()[number];
     let class = finder.class;
     let (found, is_whole) = match class.answer {
-        Answer::Array(node) if history.data_type() != DataType::Bank => {
-            (history.interner().arrays().symbols(node), true)
-        }
+        Answer::Array(node) => (history.interner().arrays().symbols(node), true),
         Answer::Value(found) if class.function.finds_values() && found != Symbol::NONE => {
             (vec![found], false)
         }

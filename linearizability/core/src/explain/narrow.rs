@@ -6,20 +6,27 @@ use crate::{
     fast::Operations,
     function::Function,
     hash::{FastMap, FastSet},
-    history::{Answer, Packed},
+    history::{Answer, Class, Packed},
     objects::Object,
     specialized::sums,
     symbol::Symbol,
 };
 
-/// A few operations that contradict each other, `stuck` among them. So far, `known` operations do.
+/// A few operations that contradict each other.
+pub(super) struct Narrowed {
+    pub(super) core: Vec<u32>,
+    /// Says which part of the wrong answer they contradict.
+    pub(super) remark: Option<String>,
+}
+
+/// Finds a small contradiction that `stuck` is part of. The smallest one so far has `known` operations.
 pub(super) fn narrow(
     history: &History,
     object: &Object,
     stuck: u32,
     known: usize,
     options: &Options,
-) -> Option<Vec<u32>> {
+) -> Option<Narrowed> {
     let operations = Operations::of(history, object);
     if operations.get(stuck).is_open() {
         return None;
@@ -27,18 +34,19 @@ pub(super) fn narrow(
     match history.data_type() {
         DataType::Set if history.is_read_whole() => {
             let suspects = suspects(operations, stuck).into_iter().take(SUSPECTS);
-            suspects
-                .take_while(|_| options.has_time())
-                .find_map(|element| of_element(history, object, element, stuck, options))
+            suspects.take_while(|_| options.has_time()).find_map(|element| {
+                let core = of_element(history, object, element, stuck, options)?;
+                Some(Narrowed { core, remark: on_element(history, operations.get(stuck), element) })
+            })
         }
         DataType::Counter | DataType::Bank if known > MANY / 10 => {
-            sums::refuted_excerpt(operations, stuck, options)
+            Some(Narrowed { core: sums::refuted_excerpt(operations, stuck, options)?, remark: None })
         }
         DataType::FencedLock => {
             let (other, _) = operations
                 .iter()
                 .find(|(other, it)| *other != stuck && outranks(history, it, operations.get(stuck)))?;
-            Some(vec![other.min(stuck), other.max(stuck)])
+            Some(Narrowed { core: vec![other.min(stuck), other.max(stuck)], remark: None })
         }
         _ => None,
     }
@@ -61,43 +69,57 @@ fn outranks(history: &History, one: &Packed, other: &Packed) -> bool {
 const SUSPECTS: usize = 64;
 const STEPS: u64 = 300_000;
 
-/// The elements about which this operation may be wrong. For a read they are those where it differs from the last answer
-/// about that element, the oldest first.
+/// The elements about which the operation `stuck` may be wrong, those with the oldest evidence first.
+///
+/// A read can take place right after the operations that had returned when it was called. So it is right about an element unless it
+/// differs from one of them that may have been the last to touch that element. Where these operations overlap, several may be the last.
 fn suspects(operations: Operations<'_>, stuck: u32) -> Vec<Symbol> {
     let reader = operations.get(stuck);
-    let elements = |operation: &Packed| match operation.class.answer {
-        Answer::Array(node) => Some(operations.history.interner().arrays().symbols(node)),
-        _ => None,
-    };
-    let Some(found) = elements(reader) else { return vec![reader.class.arguments[0]] };
+    let Some(found) = elements(operations.history, reader) else { return vec![reader.class.arguments[0]] };
     let before = operations.iter().filter(|(_, it)| it.returned < reader.call);
-    let last_read = before.clone().filter(|(_, it)| it.class.function == Function::Read).last();
-    let mut expected = FastMap::from_iter(found.iter().map(|&element| (element, (stuck, false))));
-    for (local, operation) in before {
-        match operation.class.function {
-            function @ (Function::Add | Function::Remove) => {
-                expected.insert(operation.class.arguments[0], (local, function == Function::Add));
-            }
-            Function::Contains => {
-                expected.insert(
-                    operation.class.arguments[0],
-                    (local, operation.class.answer == Answer::Bool(true)),
-                );
-            }
-            _ if last_read.is_some_and(|(last, _)| last == local) => {
-                expected.extend(
-                    elements(operation).into_iter().flatten().map(|element| (element, (local, true))),
-                );
-            }
-            _ => {}
+    let (reads, others): (Vec<_>, Vec<_>) = before.partition(|(_, it)| it.class.function == Function::Read);
+    // Operations stand in the order of their calls, so the last call of each element remains.
+    let last_calls = FastMap::from_iter(others.iter().map(|(_, it)| (it.class.arguments[0], it.call)));
+    let last_read = reads.last().map_or(0, |(_, read)| read.call);
+    let may_be_last = |operation: &Packed, element: &Symbol| {
+        operation.returned >= last_read
+            && last_calls.get(element).is_none_or(|call| operation.returned >= *call)
+    };
+    let mut suspects = Vec::new();
+    for &(local, operation) in &others {
+        let Class { function, arguments: [element, ..], answer } = operation.class;
+        let is_there =
+            function == Function::Add || function == Function::Contains && answer == Answer::Bool(true);
+        if is_there != found.contains(&element) && may_be_last(operation, &element) {
+            suspects.push((local, element));
         }
     }
-    let found = FastSet::from_iter(found);
-    let differing =
-        expected.into_iter().filter(|(element, (_, is_there))| found.contains(element) != *is_there);
-    let mut suspects = differing.map(|(element, (since, _))| (since, element)).collect::<Vec<_>>();
+    for &(local, read) in reads.iter().filter(|(_, read)| read.returned >= last_read) {
+        let earlier = elements(operations.history, read).unwrap_or_default();
+        let differing = earlier.symmetric_difference(&found).filter(|element| may_be_last(read, element));
+        suspects.extend(differing.map(|&element| (local, element)));
+    }
+    // A set begins empty.
+    let untouched = found.iter().filter(|element| reads.is_empty() && !last_calls.contains_key(element));
+    suspects.extend(untouched.map(|&element| (stuck, element)));
     suspects.sort_unstable();
-    suspects.into_iter().map(|(_, element)| element).collect()
+    let mut listed = FastSet::default();
+    suspects.into_iter().map(|(_, element)| element).filter(|element| listed.insert(*element)).collect()
+}
+
+/// The elements that an operation found, if it read the whole set.
+fn elements(history: &History, operation: &Packed) -> Option<FastSet<Symbol>> {
+    let Answer::Array(node) = operation.class.answer else { return None };
+    Some(history.interner().arrays().symbols(node).into_iter().collect())
+}
+
+/// Names the element about which a read of the whole set is wrong. Any other operation names its element itself.
+fn on_element(history: &History, reader: &Packed, element: Symbol) -> Option<String> {
+    let value = history.interner().value(element)?;
+    Some(match elements(history, reader)?.contains(&element) {
+        true => format!("it has {value}, which is not in the set then"),
+        false => format!("it lacks {value}, which is in the set then"),
+    })
 }
 
 /// The contradiction about one element, if there is one that needs `stuck`.

@@ -8,6 +8,7 @@
 //! - in a queue, a stack or a priority queue, everything about one value: the others keep their order;
 //! - in a log or a set, what no read that is left has seen;
 //! - of a lock, an acquisition with its release;
+//! - of a lock or an element of a set, two operations that undo each other while nothing else happens ([`pairs`]);
 //! - of a register, the beginning, if the rest contradicts itself *whatever* was there before it, and whatever
 //!   had been done by then of the operations that were open.
 //!
@@ -15,7 +16,7 @@
 //! end when the time is over that the whole check was given: a violation is one, explained or not.
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Attempted, FEW, MANY, SOMETHING_ELSE, STEPS, attempt, set, steps};
+use super::{Attempted, FEW, MANY, SOMETHING_ELSE, STEPS, attempt, pairs, set, steps};
 use crate::{
     DataType, History, Op, Options, Output,
     fast::{self, Shortcut},
@@ -109,8 +110,8 @@ impl Cut<'_> {
         self.kept.iter().any(|&local| self.get(local).class.function.counts())
     }
 
-    /// Removes as much of the beginning as possible; `false` if nothing can be removed. The later the rest begins, the less it contradicts
-    /// itself, so the place for the cut is searched from the end.
+    /// Removes as many early operations as possible, and returns whether it removed any. It keeps the last 1, 2, 4, … returns until they
+    /// are refuted by themselves, and then finds the smallest such number by halving.
     fn beginning(&mut self) -> bool {
         if !self.is_register() || self.counts() {
             return false;
@@ -147,7 +148,7 @@ impl Cut<'_> {
         self.kept.len() < whole.len()
     }
 
-    /// Takes away whatever can be, large chunks first.
+    /// Removes each removable group that the contradiction does not need. It tries many groups at once first, then fewer and fewer.
     fn groups(&mut self) {
         let mut checks = 0;
         while self.effort.allows(self.kept.len()) {
@@ -181,7 +182,7 @@ impl Cut<'_> {
         }
     }
 
-    /// Sets of operations each of which may be taken away, alone or with others.
+    /// Lists groups of operations. Removing any of these groups cannot create a contradiction.
     fn removable(&self) -> Vec<Vec<u32>> {
         let mut groups = self.values().map_or_else(Vec::new, |values| values.into_values().collect());
         if self.history.is_read_whole() {
@@ -191,12 +192,17 @@ impl Cut<'_> {
         if matches!(self.history.data_type(), DataType::Lock | DataType::ReentrantLock) {
             groups = self.holds();
         }
+        let toggles = matches!(self.history.data_type(), DataType::Lock | DataType::FencedLock)
+            || self.history.is_split_by_element();
+        if toggles && groups.is_empty() {
+            groups = pairs::undoing(self.kept.iter().map(|&local| (local, self.get(local))));
+        }
         let alone = self.kept.iter().filter(|&&local| self.get(local).class.only_reads());
         groups.extend(alone.map(|&local| vec![local]));
         groups
     }
 
-    /// Of a lock, each time that a client held it. If every client releases only what it has acquired, nobody else got the lock
+    /// Pairs each acquisition of a lock with its release. If every client releases only what it has acquired, nobody else got the lock
     /// meanwhile, and so the others have an order without these two operations, too.
     fn holds(&self) -> Vec<Vec<u32>> {
         let (mut acquired, mut holds) = (BTreeMap::new(), Vec::new());
@@ -215,7 +221,7 @@ impl Cut<'_> {
         holds
     }
 
-    /// The operations about each value, where all those about one value may be taken away.
+    /// Groups the operations by the value that they put or find. `None`: removing such a group could create a contradiction.
     fn values(&self) -> Option<BTreeMap<Symbol, Vec<u32>>> {
         use DataType::{FencedLock, Lock, ReentrantLock};
         let is_lock = matches!(self.history.data_type(), Lock | ReentrantLock | FencedLock);
@@ -316,7 +322,7 @@ impl Cut<'_> {
         matches!(attempted, Attempted::Refuted { .. })
     }
 
-    /// Where the operations that are left get stuck, and with what.
+    /// Finds the return that a search of the kept operations cannot get past, and the states in which it gets there.
     pub(super) fn stuck(&self) -> Option<Stuck> {
         if !self.effort.options.has_time() {
             return None;
@@ -354,7 +360,7 @@ impl Cut<'_> {
         latest
     }
 
-    /// What the register may have held: what is mentioned, nothing, or something else.
+    /// Lists the values that the register may have held at the cut: each value that is mentioned, no value, and one other value.
     fn initials(&self, kept: &[u32]) -> Vec<Option<crate::Value>> {
         let mut mentioned = BTreeSet::from([Symbol::NONE]);
         for &local in kept {

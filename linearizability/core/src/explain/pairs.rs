@@ -1,0 +1,40 @@
+//! Pairs of operations that undo each other: an `add` and a `remove` of one element, or an `acquire` and a `release` by one owner.
+//!
+//! If both succeeded and no other answered operation overlaps them or lies between them, then a linearization has only unanswered
+//! operations between the two. The object is the same before the first and after the second, so the linearization stays one if the
+//! pair is left out together with what stands between.
+use crate::{
+    function::Function::{Acquire, Add, Release, Remove},
+    history::{Answer, Packed},
+};
+
+/// Finds such pairs among the operations on one lock or one element, which are given in the order of their calls.
+///
+/// The last two changes are never in a pair. An earlier change could stand in for them, but the reader wants to see the one that was lost.
+pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<Vec<u32>> {
+    let answered = kept.filter(|(_, operation)| !operation.is_open()).collect::<Vec<_>>();
+    let last_but_one =
+        (0..answered.len()).rev().filter(|&place| !answered[place].1.class.only_reads()).nth(1).unwrap_or(0);
+    let (mut pairs, mut place, mut last_return) = (Vec::new(), 0, None);
+    while let Some(&[(first, one), (second, other)]) = answered[..last_but_one].get(place..place + 2) {
+        let end = one.returned.max(other.returned);
+        let is_alone =
+            last_return < Some(one.call) && answered.get(place + 2).is_none_or(|(_, next)| end < next.call);
+        if is_alone && undoes(one, other) {
+            pairs.push(vec![first, second]);
+            (place, last_return) = (place + 2, Some(end));
+        } else {
+            (place, last_return) = (place + 1, last_return.max(Some(one.returned)));
+        }
+    }
+    pairs
+}
+
+fn undoes(one: &Packed, other: &Packed) -> bool {
+    let (one, other) = (one.class, other.class);
+    matches!(
+        (one.function, other.function),
+        (Add, Remove) | (Remove, Add) | (Acquire, Release) | (Release, Acquire)
+    ) && [one.answer, other.answer] == [Answer::Bool(true); 2]
+        && one.arguments[0] == other.arguments[0]
+}
