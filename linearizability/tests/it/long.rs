@@ -126,3 +126,25 @@ fn an_old_fence_is_shown_by_two_acquisitions() {
     };
     assert_eq!(check_both(DataType::FencedLock, 10_000, op, off_by(-20)).counterexample.len(), 2);
 }
+
+/// Nobody is told a fence. So it must not matter how many of the unanswered acquisitions have raised it.
+#[test]
+fn a_lock_with_owners_and_without_fences_is_refuted() {
+    let op = |random: &mut Random| match (random.below(2), Value::Number(random.below(20) as i64)) {
+        (0, owner) => Op::Acquire { owner },
+        (_, owner) => Op::Release { owner },
+    };
+    let mut operations = operations(DataType::FencedLock, 6_000, op);
+    let answers = operations.iter_mut().filter_map(|operation| operation.returned.as_mut());
+    answers
+        .filter(|end| matches!(end.output, Output::Value(_)))
+        .for_each(|end| end.output = Output::Bool(true));
+    let end = operations.iter().filter_map(|operation| Some(operation.returned.as_ref()?.at)).max().unwrap();
+    let take = |at: u64, owner: &str| {
+        Operation::called(at, at, Op::Acquire { owner: owner.into() }).returned(at + 1, Output::Bool(true))
+    };
+    operations.extend([take(end + 1, "one"), take(end + 3, "other")]);
+    let (_, verdict) = judge(DataType::FencedLock, &operations);
+    let Verdict::NotLinearizable(violation) = verdict else { panic!("it is not refuted") };
+    assert!(violation.stuck >= 6_000, "{violation}");
+}

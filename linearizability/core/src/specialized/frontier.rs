@@ -3,7 +3,7 @@
 //! An element of a set is a lock with one owner: `add` acquires it, and `remove` releases it.
 //!
 //! Operations without an answer take place only right before an answered one that needs them, and only as many as it needs. That
-//! loses no order: the states form a star with the free lock in its middle, so any longer walk over them can be finished afterwards.
+//! loses no order: every change of the holder passes through the free lock, so any further unanswered operations can take place later.
 use std::sync::Arc;
 
 /// What an answered operation does to a lock, or says of it. Owners are numbered from 0.
@@ -53,11 +53,15 @@ impl Configuration {
 
     /// Whether everything that can follow `other` can follow this one.
     pub(super) fn subsumes(&self, other: &Self) -> bool {
-        self.is_like(other) && self.used.iter().zip(&*other.used).all(|(mine, theirs)| mine <= theirs)
+        self.is_like(other)
+            && self.state.fence <= other.state.fence
+            && self.used.iter().zip(&*other.used).all(|(mine, theirs)| mine <= theirs)
     }
 
+    /// Whether the two differ only in what they have used up: operations without an answer, and fences. Each unanswered acquisition
+    /// raises the fence, so configurations that had to have equal fences would hardly ever be merged.
     fn is_like(&self, other: &Self) -> bool {
-        self.done == other.done && self.state == other.state
+        self.done == other.done && self.state.holder == other.state.holder
     }
 }
 
@@ -137,12 +141,12 @@ impl Trails {
     }
 }
 
-/// What is kept of configurations that differ only in the operations without an answer that they used.
+/// What is kept of configurations that differ only in their fences, and in the operations without an answer that they used.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keep {
     /// At most so many, those that used the fewest. An order that is found is valid.
     Cheapest(usize),
-    /// One that used only what all of them used. A refutation is valid.
+    /// One that has the lowest fence, and used only what all of them used. A refutation is valid.
     Common,
 }
 
@@ -305,6 +309,7 @@ impl Stepper {
             Keep::Cheapest(_) if cost(&new) < cost(old) => *old = new,
             Keep::Cheapest(_) => {}
             Keep::Common => {
+                old.state.fence = old.state.fence.min(new.state.fence);
                 old.used = old.used.iter().zip(&*new.used).map(|(old, new)| *old.min(new)).collect()
             }
         }

@@ -1,8 +1,9 @@
 //! Locks: a sweep over the events with a [frontier](super::frontier).
 //!
 //! The ways to spend the operations without an answer multiply. So the first sweep keeps only the cheapest way to each configuration,
-//! which finds most orders. If it fails, a sweep that is too generous with them refutes most other histories. What is left gets sweeps
-//! that keep more and more ways.
+//! which finds most orders. If it fails, the second sweep counts an unanswered operation as used only if all ways have used it. That
+//! allows too much, so its refutation is valid, and it refutes most other histories. The remaining histories get sweeps that keep more and
+//! more ways.
 use std::collections::BTreeSet;
 
 use super::{
@@ -17,7 +18,7 @@ use crate::{
 pub(super) struct Sweep<'a> {
     operations: Operations<'a>,
     events: Vec<Event>,
-    /// The number of each owner. A plain lock has none, and all its clients count as owner 0.
+    /// The index of each owner. A plain lock has none, and all its clients count as owner 0.
     owners: FastMap<Symbol, u32>,
     pass: Pass,
     /// The latest return that any pass came to, as an event and as an operation.
