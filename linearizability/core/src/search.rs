@@ -1,8 +1,9 @@
 //! The search of Wing & Gong (1993) with Lowe's memo (2017), over windowed configurations.
 //!
-//! A configuration says what matters of the operations linearized so far: the return that blocks (the first
-//! one whose operation is not linearized), which of the operations open there are, and the state. Two
-//! prefixes with the same configuration have the same future, so each is entered once.
+//! The search builds an order one operation at a time. A *configuration* sums up such a prefix by three things: the first return whose
+//! operation is not linearized yet (the *blocking* return), the set of operations that are open at that return and already linearized,
+//! and the state of the object. Two prefixes with the same configuration can be continued in the same ways, so the search enters each
+//! configuration once.
 //!
 //! Two reductions keep the tree small; each is sound, and near misses of them are not:
 //!
@@ -21,6 +22,7 @@
 //! linearization even then has none at all. Only a history that neither of the two decides is searched with nothing left out. If few
 //! operations have no answer, nothing is left out from the start.
 pub(crate) mod window;
+pub(crate) mod bytes;
 pub(crate) mod mask;
 pub(crate) mod transitions;
 pub(crate) mod seen;
@@ -195,7 +197,7 @@ impl<'a, K: Mask> Search<'a, K> {
         true
     }
 
-    /// Leaves the rest of this stage out.
+    /// Ends the current stage early, so that the next one begins.
     fn give_up_stage(&mut self) {
         self.frames.clear();
         self.candidates.list.clear();
@@ -245,14 +247,15 @@ impl<'a, K: Mask> Search<'a, K> {
 
     /// Whether the current configuration was not entered before.
     fn is_new(&mut self) -> bool {
-        // Less is possible where no further operation without an answer may follow, so that is another configuration.
+        // A stage may limit how many unanswered operations follow one another. At that limit the search has fewer candidates, so the memo
+        // must not take this visit for one below the limit. The lowest bit of the state tells the two apart.
         let is_last_in_row = matches!(self.stages.current, Stage::InARow(most) if self.at.in_a_row >= most);
         let state = self.at.state << 1 | u32::from(is_last_in_row);
         let configuration = (self.at.event as u32, state, self.at.linearized.clone());
         self.seen.insert(configuration, &self.unanswered, &self.window.kinds)
     }
 
-    /// Whether an operation without an answer may be next. Notes what this stage does not try.
+    /// Whether an operation without an answer may be next. If this stage skips a possibility here, it notes that a later stage is needed.
     fn may_take_unanswered(&mut self) -> bool {
         let is_allowed = match self.stages.current {
             Stage::InARow(most) => {
@@ -505,7 +508,7 @@ fn may_go_at_once(
 }
 
 impl Furthest {
-    /// More than a few states explain nothing.
+    /// The most states that are kept. A longer list would not help the reader of an explanation.
     const STATES: usize = 8;
 
     fn reached(&mut self, event: usize, state: u32) {

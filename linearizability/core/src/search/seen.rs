@@ -3,7 +3,12 @@ use std::collections::hash_map::Entry;
 
 use crate::{
     hash::{FastMap, FastSet},
-    search::{mask::Mask, unanswered::Unanswered, window::Kinds},
+    search::{
+        bytes::{block, table},
+        mask::Mask,
+        unanswered::Unanswered,
+        window::Kinds,
+    },
 };
 
 /// Where a search stands: the next event, the state, and the open operations that are linearized.
@@ -52,7 +57,7 @@ impl<K: Mask> Seen<K> {
             Memory::Fewest => Configurations::Fewest { counts: FastMap::default(), bytes: 0 },
             Memory::Within => Configurations::Within { sets: FastMap::default(), bytes: 0 },
         };
-        Seen { configurations, mask_bytes: K::empty(slots).heap_bytes() }
+        Seen { configurations, mask_bytes: block(K::empty(slots).heap_bytes()) }
     }
 
     /// False when the configuration, or a better one, was there already.
@@ -66,8 +71,10 @@ impl<K: Mask> Seen<K> {
             Configurations::Alike(set) => set.insert(configuration),
             Configurations::Left { set, bytes } => {
                 let left = unanswered.left().collect::<Box<[u32]>>();
-                *bytes += size_of_val(&*left);
-                set.insert((configuration, left))
+                let size = block(size_of_val(&*left));
+                let is_new = set.insert((configuration, left));
+                *bytes += if is_new { size } else { 0 };
+                is_new
             }
             Configurations::Fewest { counts, bytes } => {
                 let taken = unanswered.taken();
@@ -77,11 +84,14 @@ impl<K: Mask> Seen<K> {
                 if known.iter().any(|fewer| is_within(fewer, taken)) {
                     return false;
                 }
-                let each = size_of::<Box<[u32]>>() + size_of_val(taken);
-                *bytes -= known.len() * each;
+                let size = |known: &Vec<Box<[u32]>>| {
+                    block(known.capacity() * size_of::<Box<[u32]>>())
+                        + known.len() * block(size_of_val(taken))
+                };
+                *bytes -= size(known);
                 known.retain(|more| !is_within(taken, more));
                 known.push(taken.into());
-                *bytes += known.len() * each;
+                *bytes += size(known);
                 true
             }
             Configurations::Within { sets, bytes } => {
@@ -97,20 +107,20 @@ impl<K: Mask> Seen<K> {
                 if is_within(*first, taken) || others.iter().any(|&fewer| is_within(fewer, taken)) {
                     return false;
                 }
-                *bytes -= size_of_val(&**others);
+                *bytes -= block(others.capacity() * size_of::<u64>());
                 others.retain(|&more| !is_within(taken, more));
                 if is_within(taken, *first) {
                     *first = taken;
                 } else {
                     others.push(taken);
                 }
-                *bytes += size_of_val(&**others);
+                *bytes += block(others.capacity() * size_of::<u64>());
                 true
             }
         }
     }
 
-    /// An estimate: a table has a byte of its own for each place, and stays an eighth empty.
+    /// An estimate of the memory that the configurations take.
     pub(crate) fn bytes(&self) -> usize {
         let (capacity, entry, len, more) = match &self.configurations {
             Configurations::Alike(set) => (set.capacity(), size_of::<Configuration<K>>(), set.len(), 0),
@@ -125,6 +135,6 @@ impl<K: Mask> Seen<K> {
                 (sets.capacity(), size_of::<(Configuration<K>, (u64, Vec<u64>))>(), sets.len(), *bytes)
             }
         };
-        capacity * (entry + 1) * 8 / 7 + len * self.mask_bytes + more
+        table(len, capacity, entry) + len * self.mask_bytes + more
     }
 }

@@ -18,7 +18,7 @@ pub(crate) enum Sequence {
 pub(crate) enum Stage {
     /// At most so many of them one after the other, and a configuration is not entered again with fewer of them used.
     InARow(u32),
-    /// Each as often as one likes, unless that leads to ever new states.
+    /// Each of them may take place any number of times. The stage is given up if that keeps creating new states.
     Unlimited,
     /// All that is possible, in the sequence of calls. An operation may take place where it changes nothing, and be out of the
     /// way: a transfer that is not covered, say. So few are left at any time, and it is these that are remembered.
@@ -27,7 +27,7 @@ pub(crate) enum Stage {
     Everything,
 }
 
-/// Whether so few operations have no answer that nothing need be left out at first: all that is possible with them is soon tried.
+/// Whether the unanswered operations are few enough for the search to try all their subsets from the start.
 pub(crate) fn are_few(unanswered: usize) -> bool {
     unanswered <= 20
 }

@@ -3,7 +3,11 @@
 //! So the search compares and hashes words whatever the model is (Knossos' memo, done lazily).
 use std::collections::hash_map::Entry;
 
-use crate::{Model, hash::FastMap};
+use crate::{
+    Model,
+    hash::FastMap,
+    search::bytes::{block, table},
+};
 
 /// The steps of a model that were computed so far.
 pub(crate) struct Transitions<'m> {
@@ -144,7 +148,7 @@ impl<'m, M: Model> States<'m, M> {
         match self.numbers.entry(state) {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(place) => {
-                self.heap_bytes += 2 * self.model.heap_bytes(place.key());
+                self.heap_bytes += 2 * block(self.model.heap_bytes(place.key()));
                 self.states.push(place.key().clone());
                 *place.insert(next)
             }
@@ -176,7 +180,8 @@ where
     }
 
     fn bytes(&self) -> usize {
-        (self.states.len() + self.numbers.capacity()) * (size_of::<M::State>() + 8) + self.heap_bytes
+        let numbers = table(self.numbers.len(), self.numbers.capacity(), size_of::<(M::State, u32)>());
+        size_of_val(&self.states[..]) + numbers + self.heap_bytes
     }
 }
 
@@ -224,7 +229,7 @@ impl Memo {
     fn bytes(&self) -> usize {
         match self {
             Memo::Dense { entries, .. } => entries.capacity() * 4,
-            Memo::Sparse(map) => map.capacity() * 15,
+            Memo::Sparse(map) => table(map.len(), map.capacity(), size_of::<((u32, u32), u32)>()),
         }
     }
 }

@@ -138,7 +138,7 @@ impl<'a> Sweep<'a> {
 
     fn answer(&mut self, operation: u32) -> Option<()> {
         self.furthest = operation;
-        // What is possible between two returns is also possible before the first of them.
+        // If no call came since the last return, a read that can take place now could take place then, and has its branch already.
         if matches!(self.events[self.event - 1], Event::Call(_)) {
             self.branch()?;
         }

@@ -4,10 +4,10 @@
 //! order: they must add up to the difference of the reads. That is a subset sum, which makes these types NP-complete, but a small one
 //! while few operations are open or unanswered.
 //!
-//! [`ledger`] has the operations as sums, [`walk`] searches, [`subset`] finds the changes, and [`cut`] puts them in order.
+//! [`ledger`] has the operations as sums, [`walk`] searches and defines the words, [`subset`] finds the changes, and [`cut`] puts them in order.
 //!
 //! To refute a history, a walk has to try all of its past. So when the walk stalls, the last operations are also judged by themselves,
-//! from a read on, with every operation without an answer still to spend. If they have no order, the whole has none.
+//! from a read on, as if no unanswered operation had taken place before. If they have no order, the whole has none.
 mod cut;
 mod ledger;
 mod subset;

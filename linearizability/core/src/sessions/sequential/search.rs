@@ -9,7 +9,10 @@
 use super::layout::{Call, Layout, NONE, Part};
 use crate::{
     hash::FastSet,
-    search::transitions::{More, Transitions},
+    search::{
+        bytes::{block, table},
+        transitions::{More, Transitions},
+    },
 };
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -155,9 +158,9 @@ impl<'a> Search<'a> {
 
     /// An estimate of what it holds.
     pub(super) fn bytes(&self) -> usize {
-        let configuration = self.configuration.len() * 4 + 16;
+        let configuration = block(self.configuration.len() * 4);
         let transitions = self.transitions.iter().map(Transitions::bytes).sum::<usize>();
-        self.seen.capacity() * 20
+        table(self.seen.len(), self.seen.capacity(), size_of::<Box<[u32]>>())
             + self.seen.len() * configuration
             + transitions
             + self.frames.capacity() * size_of::<Frame>()

@@ -1,4 +1,5 @@
-//! Which entries of a ledger have taken place, and the orders in which chosen changes can follow.
+//! A cut says which entries of a ledger have taken place. This file finds the orders in which the changes of a leap can follow a cut.
+//! The words are defined in [`walk`](super::walk).
 use std::sync::Arc;
 
 use super::{
@@ -10,7 +11,7 @@ use crate::hash::FastSet;
 /// The answered entries that have taken place, and the balances after them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Position {
-    /// The entries from here on cannot take place before one of `open` has.
+    /// This entry and all later ones were called after some entry of `open` had returned, so they cannot take place yet.
     pub(super) next: u32,
     /// The answered entries before `next` that have not taken place, in ascending order.
     pub(super) open: Vec<u32>,

@@ -73,7 +73,7 @@ pub(super) struct Ledger {
     pub(super) start: Option<Balances>,
     /// The entries without an answer, by their kinds.
     pub(super) unanswered: Vec<(Change, Vec<u32>)>,
-    /// For each place, the read from there on that returns first.
+    /// `due_read[n]` is the read that returns first among the entries from `n` on.
     pub(super) due_read: Vec<Option<u32>>,
     pub(super) is_counter: bool,
     /// Whether it is a counter that nobody decrements.

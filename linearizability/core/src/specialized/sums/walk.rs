@@ -1,7 +1,21 @@
-//! The search from read to read. It always goes on from the cut that has come furthest.
+//! The search of a counter or a bank, from one read to the next.
 //!
-//! From each cut it tries first the leaps that spend no operation without an answer, and short leaps before long ones. A position is
-//! not entered again with more of these operations spent.
+//! | word | meaning |
+//! |---|---|
+//! | entry | an operation in the [`Ledger`]: a change, a read or a test |
+//! | change | a transfer or an increment that moves an amount |
+//! | test | a transfer that moved nothing, and so only tells whether its account covered the amount |
+//! | cut | a point of the search: the entries that have taken place, and the balances after them |
+//! | position | a cut without its counts of unanswered changes |
+//! | to spend | to let an unanswered change take place, which each can do once |
+//! | leap | a move from one cut to the next: a set of changes, and then a read that finds their sum |
+//! | span | the time limits that say which changes a leap must contain, and which it may |
+//! | round | one of the three batches in which the leaps from a cut are listed: those that spend nothing, one or two changes, or more |
+//! | frame | a cut together with the leaps that are still to be tried from it |
+//! | fuel | a bound on the work of one call of `advance`, so that the caller can look at the clock in between |
+//!
+//! The walk always continues with the frame that has come furthest. It tries leaps that spend nothing first, and short leaps before long
+//! ones. It does not enter a position again with more changes spent than before.
 use std::{cmp::Reverse, collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
 use super::{
@@ -11,20 +25,22 @@ use super::{
 };
 use crate::{
     hash::FastMap,
+    search::bytes::table,
     specialized::{End, Specialist},
 };
 
 /// How many operations without an answer a leap spends, in each round of a frame.
 const ROUNDS: [RangeInclusive<usize>; 3] = [0..=0, 1..=2, 3..=usize::MAX];
-/// The fuel for one piece of work: that of some ten milliseconds.
+/// The fuel for one call of `advance`. It lasts for some ten milliseconds.
 const FUEL: u64 = 8_000_000;
 /// So much fuel takes about as long as a step of the general search.
 const FUEL_PER_STEP: u64 = 16;
 
-/// Almost any read of a counter can be explained by unanswered increments, and that this was wrong shows only much later. So a leap that
-/// spends one waits until the search has gone back by so many entries.
+/// Unanswered increments can explain almost any read of a counter, and a wrong choice of them shows only much later. So a leap that spends
+/// one is put off until the search has backtracked by this many entries.
 const SPENDING_DELAY: u32 = 32;
-/// Which of them make up a sum matters only if fewer than `SCARCE` of one amount are left. Other variants of a position wait longer.
+/// A position may be reached again with other increments spent. That helps only if it saves an amount of which fewer than `SCARCE` were
+/// left. Otherwise the new cut is put off until the search has backtracked by `VARIANT_DELAY` entries.
 const VARIANT_DELAY: u32 = 1_000;
 const SCARCE: usize = 2;
 /// A walk that only refutes does not count the unanswered increments of an amount of which there are more than this.
@@ -36,9 +52,10 @@ pub(super) struct Walk {
     frames: BTreeMap<(u32, usize), Frame>,
     /// For each cut that was entered, the place of the cut before it and the entries between the two.
     orders: Vec<(Option<usize>, Vec<u32>)>,
-    /// The ends of leaps with too many orders to try, as if every transfer were covered and every test right. They are entered last,
-    /// and from then on the walk can only refute.
+    /// Some leaps have too many orders to try. These are the cuts in which they would end if every transfer were covered and every test
+    /// right. The walk enters them last. After that it can still refute the history, but an order that it finds may be invalid.
     unproven: Vec<Arrival>,
+    /// Whether an order that the walk finds is valid.
     can_find: bool,
     /// For each position, the counts of operations without an answer with which it was entered.
     seen: FastMap<Position, Vec<Arc<[u32]>>>,
@@ -53,7 +70,7 @@ struct Frame {
     cut: Cut,
     /// The next of [`ROUNDS`].
     round: usize,
-    /// The last round is the dearest, so it takes one read at a time: this one is next.
+    /// The last round costs the most, so it lists the leaps to one read at a time. This is the index of the next read.
     read: usize,
     /// The frame waits until the search has gone back by so many entries.
     delay: u32,
@@ -95,7 +112,7 @@ impl Walk {
 
     fn enter(&mut self, before: Option<usize>, (mut cut, order): Arrival) {
         if self.ledger.is_counter && !self.can_find {
-            // A walk that only refutes may be generous, and so need not tell apart the ways to spend what is plentiful.
+            // A refutation stays valid if too much is allowed. So increments of a plentiful amount count as never spent, which merges cuts.
             let kinds = self.ledger.unanswered.iter().zip(&*cut.used);
             cut.used = kinds.map(|((_, all), &used)| if all.len() > PLENTY { 0 } else { used }).collect();
         }
@@ -151,7 +168,8 @@ impl Walk {
         self.furthest = self.furthest.max(Some((self.ledger.get(number).returned, number)));
     }
 
-    /// The reads that may come next, and the time by which one must have. `None` stands for the end, if no read is left.
+    /// Returns the reads that may be the next one after a cut, and the earliest return of a read that is left: the next read takes place
+    /// by then. If no read is left, the list holds `None`, which stands for the end of the history.
     fn next_reads(&mut self, cut: &Cut) -> (Vec<Option<u32>>, u64) {
         let ledger = &self.ledger;
         let (is_read, returned) =
@@ -166,7 +184,8 @@ impl Walk {
         let mut reads = cut.left(ledger, until).filter(is_read).collect::<Vec<_>>();
         reads.sort_by_key(returned);
         if ledger.only_grows {
-            // The least sum comes first. Of equal ones the first that was called can, and the others follow it eagerly.
+            // A counter that only grows is read in the order of its sums, so only the read with the least sum can be next. If several
+            // found that sum, the one that was called first is taken, and `Cut::settle` places the others right after it.
             reads =
                 Vec::from_iter(reads.into_iter().min_by_key(|&it| (ledger.found(it), ledger.adds(it), it)));
             self.depend_on(reads[0]);
@@ -195,7 +214,8 @@ impl Walk {
                     Some(())
                 })?;
             }
-            // A read that was passed over by mistake would otherwise be missed only when it returns.
+            // If no choice of the remaining changes leads to an open read, this cut is a dead end. Without this check, the walk would go on
+            // with the other reads, and notice the dead end only at the return of this one.
             if let Some(read) = read.filter(|_| round == 0 && reads.len() > 1 && leaps.len() == before)
                 && !self.may_reach(cut, read, fuel)
             {
@@ -208,7 +228,8 @@ impl Walk {
         Some(())
     }
 
-    /// Increments need no cover, so all that are open at the moment of a read are symmetric: a counter gets a span for each moment.
+    /// Returns the spans of the leaps to a read. A bank has one. A counter has one for each moment at which the read may take place,
+    /// because equal increments that are open at one moment are interchangeable, which leaves fewer subsets to try.
     fn spans(&self, cut: &Cut, read: Option<u32>, until: u64) -> Vec<Span> {
         let ledger = &self.ledger;
         let from = read.map_or(NEVER, |read| ledger.get(read).call);
@@ -314,7 +335,7 @@ fn keeps_time(ledger: &Ledger, cut: &Cut, leap: &Leap) -> bool {
         .all(|it| ledger.get(it).returned >= time || leap.changes.binary_search(&it).is_ok() || is_test(it))
 }
 
-/// Of each kind, how many entries without an answer were called before entry `next`, and are not `used`.
+/// Counts, for each kind of unanswered change, those that were called before entry `next` and are not spent.
 fn supply<'a>(ledger: &'a Ledger, next: u32, used: &'a [u32]) -> impl Iterator<Item = usize> {
     ledger
         .unanswered
@@ -327,7 +348,7 @@ fn supply<'a>(ledger: &'a Ledger, next: u32, used: &'a [u32]) -> impl Iterator<I
 fn rank(ledger: &Ledger, leap: &Leap) -> impl Ord + use<> {
     let returns = leap.changes.iter().map(|&it| ledger.get(it).returned);
     let unanswered = returns.clone().filter(|&time| time == NEVER).count();
-    // The leaps of a growing counter all end at one read, so only their urgency tells them apart.
+    // All leaps of a growing counter end at the same read, so their length does not matter. The leap whose changes return first is best.
     let length = if ledger.only_grows { 0 } else { leap.changes.len() };
     (unanswered, length, returns.filter(|&time| time != NEVER).max())
 }
@@ -376,6 +397,7 @@ impl Specialist for Walk {
     }
 
     fn bytes(&self) -> usize {
-        self.bytes + 4 * self.frames.len() * size_of::<Frame>()
+        let seen = table(self.seen.len(), self.seen.capacity(), size_of::<(Position, Vec<Arc<[u32]>>)>());
+        self.bytes + seen + 4 * self.frames.len() * size_of::<Frame>()
     }
 }
