@@ -114,3 +114,14 @@ fn steps_that_copy_a_large_set_count_for_more() {
     let judged = weaker_models(&history, &Options::default().steps(10_000).memory(20_000_000));
     assert_eq!(judged[0], (Consistency::Sequential, Judgement::Unknown(Why::Steps(10_000))));
 }
+
+/// Each read of one key has to be compared with the last write of each of 400 clients. A table of these would fit the steps.
+#[test]
+fn comparisons_with_many_writers_count_as_steps() {
+    let load = Workload { clients: 400, operations: 4_000, ..Workload::default() };
+    let history = load.linearizable(DataType::Register, unique_operations(DataType::Register));
+    for model in [Consistency::Causal, Consistency::WritesFollowReads] {
+        let judged = check_consistency(&history, model, &Options::default().steps(10_000));
+        assert!(judged == Judgement::Unknown(Why::Steps(10_000)), "{model}");
+    }
+}

@@ -8,11 +8,12 @@ pub struct Bounds {
     pub(crate) options: Options,
     /// The most bytes that a relation has held.
     held: Cell<usize>,
+    /// The entries that were gone through.
     spent: Cell<u64>,
 }
 
 /// How many entries of a table can be gone through in the time that a search takes for one step.
-const ENTRIES_PER_STEP: usize = 512;
+const ENTRIES_PER_STEP: u64 = 512;
 
 impl Bounds {
     pub fn new(options: &Options) -> Self {
@@ -27,7 +28,7 @@ impl Bounds {
 
     /// Spends steps for going through this many entries, and returns the first bound that is met.
     pub fn spend(&self, entries: usize) -> Option<Why> {
-        self.spent.set(self.spent.get().saturating_add((entries / ENTRIES_PER_STEP) as u64));
+        self.spent.set(self.spent.get().saturating_add(entries as u64));
         self.met(0, 0)
     }
 
@@ -37,15 +38,25 @@ impl Bounds {
         self.spend(entries).or_else(|| self.met(0, entries.saturating_mul(4)))
     }
 
+    /// Yields the items of a long loop until a bound is met. It asks once for every 256 items, because reading the clock takes time.
+    pub(crate) fn in_time<T>(&self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+        let may_go_on = |(count, _): &(usize, T)| count % 256 < 255 || self.met(0, 0).is_none();
+        items.enumerate().take_while(may_go_on).map(|(_, item)| item)
+    }
+
+    fn steps(&self) -> u64 {
+        self.spent.get() / ENTRIES_PER_STEP
+    }
+
     /// Whether half of the steps or half of the time is spent.
     pub(crate) fn is_half_spent(&self) -> bool {
-        let steps = self.options.steps.is_some_and(|limit| self.spent.get() >= limit / 2);
+        let steps = self.options.steps.is_some_and(|limit| self.steps() >= limit / 2);
         steps || self.options.timeout.is_some_and(|limit| self.options.elapsed() >= limit / 2)
     }
 
     /// The first bound that is met by a search that took `steps` and holds `bytes`.
     pub fn met(&self, steps: u64, bytes: usize) -> Option<Why> {
-        let steps = self.options.steps.filter(|limit| self.spent.get().saturating_add(steps) >= *limit);
+        let steps = self.options.steps.filter(|limit| self.steps().saturating_add(steps) >= *limit);
         steps.map(Why::Steps).or_else(|| self.options.exceeded(bytes.saturating_add(self.held.get())))
     }
 }

@@ -22,11 +22,11 @@ pub struct Clocks {
 }
 
 impl Clocks {
-    /// `order` keeps the relation.
+    /// `order` keeps the relation. If a bound is met meanwhile, the counts are too low, and the caller must not rely on them.
     pub fn new(relation: &Relation<'_>, order: &[u32]) -> Self {
         let clients = relation.facts.clients();
         let mut clocks = Clocks { clients, counts: vec![0; relation.facts.events.len() * clients] };
-        for &event in order {
+        for &event in relation.bounds.in_time(order.iter()) {
             let from = relation.facts.get(event);
             relation.for_each_successor(event, |to| clocks.follow(event, to, from.client, from.place + 1));
         }
@@ -50,11 +50,15 @@ impl Clocks {
     }
 
     fn follow(&mut self, from: u32, to: u32, client: u32, count: u32) {
-        let (from, to) = (from as usize * self.clients, to as usize * self.clients);
-        for place in 0..self.clients {
-            self.counts[to + place] = self.counts[to + place].max(self.counts[from + place]);
-        }
-        let own = &mut self.counts[to + client as usize];
-        *own = (*own).max(count);
+        let (later, earlier) = two_rows(&mut self.counts, self.clients, to, from);
+        later.iter_mut().zip(earlier).for_each(|(later, earlier)| *later = (*later).max(*earlier));
+        later[client as usize] = later[client as usize].max(count);
     }
+}
+
+/// Two different rows of a table with `width` columns: one to change, and one to read.
+pub(super) fn two_rows(table: &mut [u32], width: usize, changed: u32, read: u32) -> (&mut [u32], &[u32]) {
+    let rows = [changed, read].map(|row| row as usize * width..(row as usize + 1) * width);
+    let [changed, read] = table.get_disjoint_mut(rows).expect("no event follows itself");
+    (changed, read)
 }

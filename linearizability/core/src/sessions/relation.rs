@@ -197,7 +197,7 @@ impl<'f> Relation<'f> {
 
     /// A shortest path, of at least one step. Consecutive steps in session order count as one.
     pub fn path(&self, from: u32, to: u32, known: u32) -> Option<Vec<Step>> {
-        self.bounds.spend(NODE * self.outgoing.len());
+        self.bounds.spend(NODE * self.outgoing.len() + PAIR * self.derived.len());
         // Each node has two places: reached in session order, and reached otherwise.
         let place = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
         let mut came = vec![Came { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
@@ -227,6 +227,8 @@ impl<'f> Relation<'f> {
 
 /// Visiting a node takes about as long as going through this many entries of a table.
 const NODE: usize = 40;
+/// Following a derived pair takes as long as this many.
+const PAIR: usize = 10;
 /// How many cycles are compared at most.
 const CYCLES: usize = 30;
 const START: usize = usize::MAX;

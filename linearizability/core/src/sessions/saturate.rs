@@ -6,13 +6,14 @@
 //! NP-complete, but the relation leaves a search little to choose.
 use super::{
     bounds::Bounds,
-    clocks::{Clocks, causal_order},
+    clocks::{Clocks, causal_order, two_rows},
     contradiction::Proof,
     facts::Facts,
     relation::{Derived, Relation, Rule},
 };
+use crate::Why;
 
-/// How many rounds at most: what follows later than this is left to the search.
+/// The most rounds. Pairs that only further rounds would derive are left to the search.
 const ROUNDS: u32 = 1000;
 
 /// The facts of a history, and the order that follows from them.
@@ -30,24 +31,44 @@ pub(super) struct Saturated {
     pub(super) places: Vec<i64>,
 }
 
-/// Derives what must come before each event, as far as the bounds allow. The error proves that there is no order.
-pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Proof> {
-    let mut relation = Relation::new(facts, bounds);
-    let mut order = causal_order(&relation)?;
-    let mut clocks = Clocks::new(&relation, &order);
-    for _ in 0..ROUNDS {
-        let before = relation.known();
-        let first = FirstAfter::new(&relation, &order);
-        before_what_was_read(&mut relation, &clocks);
-        behind_its_readers(&mut relation, &clocks, &first, before);
-        let entries = 4 * facts.events.len().saturating_mul(facts.clients());
-        if relation.known() == before || bounds.spend(entries).is_some() {
-            break;
-        }
-        order = relation.cycle_or_order().map_err(|cycle| Proof::of(&relation, &cycle))?;
-        clocks = Clocks::new(&relation, &order);
+/// Why saturation ended without a result.
+pub(super) enum Stop {
+    /// There is no order.
+    Cycle(Proof),
+    Bound(Why),
+}
+
+impl Stop {
+    pub(super) fn proof(self) -> Option<Proof> {
+        if let Stop::Cycle(proof) = self { Some(proof) } else { None }
     }
-    let first = FirstAfter::new(&relation, &order);
+}
+
+/// Derives what must come before each event. Each round is paid for before it begins, so a round that is too large is never begun.
+pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop> {
+    let within = |met: Option<Why>| met.map_or(Ok(()), |why| Err(Stop::Bound(why)));
+    let mut relation = Relation::new(facts, bounds);
+    let mut order = causal_order(&relation).map_err(Stop::Cycle)?;
+    let mut rounds = 0;
+    let (clocks, first) = loop {
+        let before = relation.known();
+        // A round joins two rows for each event and each derived pair, and a row has an entry for each client.
+        within(bounds.spend((4 * facts.events.len() + before as usize).saturating_mul(facts.clients())))?;
+        let clocks = Clocks::new(&relation, &order);
+        within(bounds.met(0, 0))?;
+        let first = FirstAfter::new(&relation, &order);
+        if rounds < ROUNDS {
+            before_what_was_read(&mut relation, &clocks);
+            behind_its_readers(&mut relation, &clocks, &first, before);
+        }
+        // If a bound was met, the tables and the pairs are incomplete.
+        within(bounds.met(0, 0))?;
+        if relation.known() == before {
+            break (clocks, first);
+        }
+        order = relation.cycle_or_order().map_err(|cycle| Stop::Cycle(Proof::of(&relation, &cycle)))?;
+        rounds += 1;
+    };
     let place = |event: u32| {
         let before = clocks.of(event).iter().map(|&count| i64::from(count)).sum::<i64>();
         let after = |(client, &place): (u32, &u32)| {
@@ -64,7 +85,7 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Proo
 fn before_what_was_read(relation: &mut Relation<'_>, clocks: &Clocks) {
     let facts = relation.facts;
     let rule = Rule::Missed { known: relation.known() };
-    for reader in 0..facts.len() {
+    for reader in relation.bounds.in_time(0..facts.len()) {
         let Some(to) = relation.source(reader) else { continue };
         let past = clocks.of(reader);
         for writer in &facts.writers[facts.get(reader).key as usize] {
@@ -81,7 +102,7 @@ fn before_what_was_read(relation: &mut Relation<'_>, clocks: &Clocks) {
 fn behind_its_readers(relation: &mut Relation<'_>, clocks: &Clocks, first: &FirstAfter, known: u32) {
     let facts = relation.facts;
     let rule = Rule::Overwritten { known };
-    for reader in 0..facts.len() {
+    for reader in relation.bounds.in_time(0..facts.len()) {
         let Some(source) = relation.source(reader) else { continue };
         for writer in &facts.writers[facts.get(reader).key as usize] {
             let from =
@@ -111,16 +132,12 @@ impl FirstAfter {
         let facts = relation.facts;
         let clients = facts.clients();
         let mut first = FirstAfter { clients, places: vec![u32::MAX; facts.events.len() * clients] };
-        for &event in order.iter().rev() {
-            let start = event as usize * clients;
+        for &event in relation.bounds.in_time(order.iter().rev()) {
             relation.for_each_successor(event, |to| {
-                let after = to as usize * clients;
-                for client in 0..clients {
-                    first.places[start + client] =
-                        first.places[start + client].min(first.places[after + client]);
-                }
+                let (own, after) = two_rows(&mut first.places, clients, event, to);
+                own.iter_mut().zip(after).for_each(|(own, after)| *own = (*own).min(*after));
                 let (client, place) = (facts.get(to).client as usize, facts.get(to).place);
-                first.places[start + client] = first.places[start + client].min(place);
+                own[client] = own[client].min(place);
             });
         }
         first

@@ -12,10 +12,11 @@ use super::{
     contradiction::{Proof, contradiction},
     facts::{self, Facts},
     order::Time,
-    saturate::{Known, saturate},
+    saturate::{Known, Stop, saturate},
 };
 use crate::{
-    History, Options, Why,
+    DataType, History, Options, Why,
+    fast::bank::WrongTotal,
     hash::FastMap,
     history::Span,
     model::AnyObject,
@@ -36,7 +37,17 @@ use search::{Outcome, Search};
 
 /// The judgement of a history of which no linearization is known.
 pub fn judge_not_linearizable(history: &History, facts: Option<&Facts>, bounds: &Bounds) -> Judgement {
-    judge_with(history, facts, Time::Ignored, &[], bounds)
+    wrong_total(history).unwrap_or_else(|| judge_with(history, facts, Time::Ignored, &[], bounds))
+}
+
+/// Refutes a bank by a read with a wrong total, which no order of any kind explains.
+fn wrong_total(history: &History) -> Option<Judgement> {
+    let banks = if history.data_type() == DataType::Bank { objects::split(history) } else { Vec::new() };
+    let wrong = banks
+        .iter()
+        .find_map(|bank| WrongTotal::first(history, bank.operations.iter().map(|&number| number as usize)))?;
+    let reason = format!("line {} {}", history.line(wrong.read), wrong.in_words(history));
+    Some(Judgement::violated(reason, wrong.witness.into_iter().chain([wrong.read]).collect()))
 }
 
 /// Whether there is an order that keeps real time as well: a linearization, in which each client's operations stand in
@@ -70,7 +81,7 @@ fn judge_with(
         }
         Decision::Cycle(proof) => {
             let facts = facts.expect("the proof is about facts");
-            contradiction(history, facts, proof, bounds, |facts| saturate(facts, bounds).err())
+            contradiction(history, facts, proof, bounds, |facts| saturate(facts, bounds).err()?.proof())
         }
     }
 }
@@ -87,10 +98,10 @@ fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], 
     if let Some(why) = facts.and_then(|facts| bounds.spend_table(facts.events.len(), 2 * facts.clients())) {
         return Decision::Unknown(why);
     }
-    let saturated = facts.map(|facts| saturate(facts, bounds)).transpose();
-    let saturated = match saturated {
+    let saturated = match facts.map(|facts| saturate(facts, bounds)).transpose() {
         Ok(saturated) => saturated,
-        Err(proof) => return Decision::Cycle(proof),
+        Err(Stop::Cycle(proof)) => return Decision::Cycle(proof),
+        Err(Stop::Bound(why)) => return Decision::Unknown(why),
     };
     if let Some(why) = bounds.met(0, 0) {
         return Decision::Unknown(why);

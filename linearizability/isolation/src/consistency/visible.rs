@@ -1,7 +1,7 @@
 //! Causal consistency and the session guarantees: what must be visible to each read.
 //!
-//! Of what one client wrote to a key, the latest write that must be visible says all: the earlier ones come before
-//! it by session order, so that a pair for each of them would add nothing.
+//! For each client and key, only the latest write that must be visible gets a pair. The client's earlier writes come before
+//! that one by session order, so pairs for them would add nothing.
 use std::{collections::BTreeMap, rc::Rc};
 
 use super::{Consistency, Judgement};
@@ -17,18 +17,27 @@ use crate::{
     },
 };
 
+/// Looking up the latest write of one client takes about as long as going through this many entries of a table.
+const LOOKUP: usize = 32;
+
 pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds: &Bounds) -> Judgement {
     let clients = facts.clients();
+    // The cost of comparing each read with the latest write of each client that writes its key.
+    let lookups = || {
+        let reads = facts.events.iter().filter(|event| event.source.is_some());
+        reads.map(|read| facts.writers[read.key as usize].len()).sum::<usize>().saturating_mul(LOOKUP)
+    };
     let met = match model {
-        Consistency::Causal => bounds.spend_table(facts.events.len(), clients),
+        Consistency::Causal => {
+            bounds.spend(lookups()).or_else(|| bounds.spend_table(facts.events.len(), clients))
+        }
         // Each key takes one pass, in which a read joins rows with a column for each writer of that key.
         Consistency::WritesFollowReads => {
             let columns = facts.writers.iter().map(|writers| writers.len() / 4).sum();
             let joins =
                 facts.events.iter().filter(|event| matches!(event.source, Some(Source::Event(_)))).count();
-            bounds.spend(
-                facts.events.len().saturating_mul(facts.writers.len()).max(joins.saturating_mul(columns)),
-            )
+            let passes = facts.events.len().saturating_mul(facts.writers.len());
+            bounds.spend(passes.max(joins.saturating_mul(columns)).saturating_add(lookups()))
         }
         _ => bounds.spend(facts.events.len()),
     };
@@ -88,8 +97,11 @@ fn causal_past(relation: &mut Relation<'_>, order: &[u32]) {
         }
         let past = clocks.of(reader);
         for writer in &facts.writers[facts.get(reader).key as usize] {
-            if let Some(place) = writer.before(past[writer.client as usize]) {
-                require(relation, facts.at(writer.client, place), reader);
+            let Some(place) = writer.before(past[writer.client as usize]) else { continue };
+            let write = facts.at(writer.client, place);
+            // Most of these writes lead to the one that was read, so a pair for them would add nothing.
+            if relation.source(reader).is_some_and(|source| !clocks.contains(facts, write, source)) {
+                require(relation, write, reader);
             }
         }
     }
@@ -139,6 +151,7 @@ fn earlier_writes(relation: &mut Relation<'_>) {
                 *place = (*place).max(write.place);
             }
             if facts.get(event).source.is_some() && !is_over(relation, 0) {
+                relation.bounds.spend(LOOKUP * seen.len());
                 require_earlier(relation, &seen, event);
             }
         }
