@@ -2,7 +2,7 @@
 //!
 //! 1. [`constant`]: objects that are only read.
 //! 2. [`ties`]: a client that calls at the time of its last answer gets finer times, and then the rungs below.
-//! 3. [`fast`]: a shortcut without a search, where no value was put in twice. From here on each object is judged by itself.
+//! 3. [`fast`]: a shortcut without a search, where no value was put in twice, or a bank has a wrong total. From here on each object is judged by itself.
 //! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were written once.
 //! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
 use crate::{
@@ -24,9 +24,31 @@ use crate::{
 
 /// Is this history linearizable?
 pub fn check(history: &History, options: &Options) -> Verdict {
+    check_how_far(history, options).verdict
+}
+
+/// A verdict, and how far the check came if it was not decided.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Checked {
+    /// What [`check`] returns.
+    pub verdict: Verdict,
+    /// The operation that the search had come to when it met a bound; of several objects, the one that was called first. `None` if the
+    /// history was decided, or if the search does not go through it in the order of time.
+    pub reached: Option<usize>,
+}
+
+impl From<Verdict> for Checked {
+    fn from(verdict: Verdict) -> Self {
+        Checked { verdict, reached: None }
+    }
+}
+
+/// Does what [`check`] does, and also tells where the search stood if it met a bound.
+pub fn check_how_far(history: &History, options: &Options) -> Checked {
     let options = &options.started();
     if history.is_constant() {
-        return constant::check(history);
+        return constant::check(history).into();
     }
     if history.has_ties() {
         return ties::check(history, options);
@@ -57,12 +79,13 @@ fn begin<'a>(objects: &'a Objects<'a>, number: usize) -> Progress<'a, Refutation
 }
 
 /// Checks a history by its times alone: ties are ignored, and equal times count as concurrent.
-pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
+pub(crate) fn check_as_timed(history: &History, options: &Options) -> Checked {
     let objects = Objects::of(history);
     let (decision, steps) = turns::decide(&objects, options);
-    match decision {
+    let call = |number: u32| history.packed()[number as usize].call;
+    let mut reached = None;
+    let verdict = match decision {
         Decision::Found(orders) => {
-            let call = |number: u32| history.packed()[number as usize].call;
             Verdict::Linearizable { order: objects::merged(&objects.objects, &orders, call) }
         }
         Decision::Refuted { object, refutation } => {
@@ -73,14 +96,18 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Verdict {
                 false => found,
             }))
         }
-        Decision::Unknown { why, stuck } => {
+        Decision::Unknown { why, stuck, furthest } => {
+            let numbers =
+                furthest.iter().map(|&(object, local)| objects.objects[object].operations[local as usize]);
+            reached = numbers.min_by_key(|&number| call(number)).map(|number| number as usize);
             let prefix = |&(object, stuck): &(usize, u32)| {
                 let object: &Object = &objects.objects[object];
                 prefix_before(history, object, stuck, &options.with_reserve())
             };
             Verdict::Unknown { why, prefix: stuck.iter().flat_map(prefix).collect() }
         }
-    }
+    };
+    Checked { verdict, reached }
 }
 
 /// The unexplained violation of a history by its times alone, if it has one, or the bound that was met; and the steps that this took.

@@ -83,7 +83,7 @@ where
     let options = &options.started();
     let has_ties = well_formed(calls)?;
     let history = Calls { model, calls: calls.into() };
-    Ok(if has_ties { ties::check(&history, options) } else { history.check_as_timed(options) })
+    Ok(if has_ties { ties::check(&history, options).verdict } else { history.check_as_timed(options) })
 }
 
 /// Calls, perhaps with other times than those that were given.

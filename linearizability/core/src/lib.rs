@@ -26,7 +26,7 @@ pub mod generate;
 #[doc(hidden)]
 pub mod sessions;
 
-pub use check::check;
+pub use check::{Checked, check, check_how_far};
 pub use custom::{Call, check_model, verify_model};
 pub use model::Model;
 pub use monitor::{Alarm, Monitor};

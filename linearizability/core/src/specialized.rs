@@ -135,6 +135,12 @@ impl AnySearch for Relay<'_> {
         if let Backup::Refuted { stuck } = self.backup { Some(stuck) } else { self.general.stuck() }
     }
 
+    fn furthest(&self) -> Option<u32> {
+        let backup =
+            if let Backup::Running(specialist) = &self.backup { Some(specialist.furthest()) } else { None };
+        self.stuck().max(backup)
+    }
+
     fn states_when_stuck(&self) -> Vec<String> {
         if let Backup::Refuted { .. } = self.backup { Vec::new() } else { self.general.states_when_stuck() }
     }

@@ -17,7 +17,7 @@
 //!    an order near it. If that is refuted, the moments that the refutation is about are ignored again, and get another order next.
 use crate::{
     History, Options, Verdict, Violation,
-    check::check_as_timed,
+    check::{Checked, check_as_timed},
     history::{Clock, Span},
     sessions::{Contradiction, Judgement, judge_in_time},
 };
@@ -33,37 +33,41 @@ pub(crate) trait Tied: Sized {
     fn retimed(&self, times: &[(u64, u64)], clock: Clock) -> Self;
     /// Whether it is linearizable, if the times alone say which operations came before which.
     fn check_as_timed(&self, options: &Options) -> Verdict;
+    /// As `check_as_timed`, and tells how far an undecided search came.
+    fn check_how_far(&self, options: &Options) -> Checked {
+        self.check_as_timed(options).into()
+    }
     /// Whether some order of all operations keeps each client's order and real time. `near` is an order that may be close to it.
     fn check_in_turn(&self, near: &[usize], options: &Options) -> Verdict;
 }
 
 /// Is this history linearizable?
-pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Verdict {
+pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
     let attempt = Attempt { history, moments: Moments::new(history.spans()), options };
     let all = |plan: Plan| attempt.planned(&vec![plan; attempt.moments.len()]);
     // If this is `None`, the times are so large that there is no room for longer moments.
-    let Some(in_step) = all(Plan::InStep) else { return history.check_in_turn(&[], options) };
+    let Some(in_step) = all(Plan::InStep) else { return history.check_in_turn(&[], options).into() };
     if !attempt.moments.is_any_shared() {
-        return in_step.check_as_timed(options);
+        return in_step.check_how_far(options);
     }
     if let found @ Verdict::Linearizable { .. } = attempt.quickly(&in_step) {
-        return found;
+        return found.into();
     }
     drop(in_step);
-    let Some(ignored) = all(Plan::Ignored) else { return history.check_in_turn(&[], options) };
-    let order = match ignored.check_as_timed(options) {
-        Verdict::Linearizable { order } => order,
+    let Some(ignored) = all(Plan::Ignored) else { return history.check_in_turn(&[], options).into() };
+    let order = match ignored.check_how_far(options) {
+        Checked { verdict: Verdict::Linearizable { order }, .. } => order,
         decided => return decided,
     };
     if attempt.moments.exchanged(&moments::places(&order, attempt.moments.operations())).is_empty() {
-        return Verdict::Linearizable { order };
+        return Verdict::Linearizable { order }.into();
     }
     match history.check_in_turn(&order, &attempt.within(STEPS, MEMORY)) {
         Verdict::Unknown { .. } => {}
-        decided => return decided,
+        decided => return decided.into(),
     }
     let found = attempt.repair(order.clone());
-    found.unwrap_or_else(|| history.check_in_turn(&order, options))
+    found.unwrap_or_else(|| history.check_in_turn(&order, options)).into()
 }
 
 /// The bounds of attempts that may lead nowhere.
@@ -147,6 +151,10 @@ impl Tied for History {
     }
 
     fn check_as_timed(&self, options: &Options) -> Verdict {
+        check_as_timed(self, options).verdict
+    }
+
+    fn check_how_far(&self, options: &Options) -> Checked {
         check_as_timed(self, options)
     }
 

@@ -26,6 +26,10 @@ pub(crate) trait AnySearch: Send {
     fn order(&self) -> Vec<u32>;
     fn steps(&self) -> u64;
     fn stuck(&self) -> Option<u32>;
+    /// The latest operation that any part of this search has come to.
+    fn furthest(&self) -> Option<u32> {
+        self.stuck()
+    }
     /// Operations that have no linearization, if the search is exhausted. `None`: they are all those that were called before the stuck
     /// one returned.
     fn core(&self) -> Option<Vec<u32>> {
@@ -53,8 +57,9 @@ pub(crate) enum Decision<R> {
     Found(Vec<Vec<u32>>),
     /// This object has no order. If several are refuted in the same turn, it is the one with the lowest number.
     Refuted { object: usize, refutation: R },
-    /// Not decided; and each object's furthest operation, where a search got stuck.
-    Unknown { why: Why, stuck: Vec<(usize, u32)> },
+    /// A bound was met. For each object that is not decided, `stuck` has the operation at which its first search stands, and `furthest`
+    /// the latest operation that any of its searches came to.
+    Unknown { why: Why, stuck: Vec<(usize, u32)>, furthest: Vec<(usize, u32)> },
 }
 
 /// The objects to check: how to begin with one, and what to say of a search that found nothing.
@@ -270,13 +275,15 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
     }
 
     fn unknown(self, why: Why) -> Decision<C::Refutation> {
-        let mut stuck = Vec::new();
+        let (mut stuck, mut furthest) = (Vec::new(), Vec::new());
         for (number, object) in self.objects.into_iter().enumerate() {
             if let Some(Progress::Searching(searches)) = object.into_inner().expect(NOT_POISONED) {
                 stuck.extend(searches[0].stuck().map(|operation| (number, operation)));
+                let latest = searches.iter().filter_map(|search| search.furthest()).max();
+                furthest.extend(latest.map(|operation| (number, operation)));
             }
         }
-        Decision::Unknown { why, stuck }
+        Decision::Unknown { why, stuck, furthest }
     }
 }
 
