@@ -1,5 +1,6 @@
 //! `synod lin`: recorded histories, judged.
 pub(crate) mod consistency;
+mod details;
 mod hints;
 mod input;
 mod operations;
@@ -205,8 +206,7 @@ fn judge_transactions(
 }
 
 impl Judged {
-    /// Prints the verdict, and then, in the same line, which weaker models the history keeps: that may take longer than the
-    /// verdict.
+    /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not wait for these.
     fn tell(&mut self, args: &LinArgs, options: &Options) {
         let path = self.path.display();
         let text = match &self.judgement {

@@ -51,41 +51,36 @@ impl Weaker {
         Weaker(weaker_models(history, &options.clone().steps(STEPS)))
     }
 
-    /// The text that follows the sentence in which the user reads why the history is not linearizable.
-    pub(crate) fn text(&self) -> String {
+    /// Names the strongest models that hold, for the end of the line with the verdict.
+    pub(crate) fn kept(&self) -> String {
         let kept = self.names(|model, found| {
             found.holds() && !self.0.iter().any(|(other, found)| found.holds() && stronger(*other, model))
         });
+        if kept.is_empty() { String::new() } else { format!("; still {}", kept.join(", ")) }
+    }
+
+    /// The lines below the counterexample: the weakest models that are violated, with the reason for the first of them, and the models
+    /// that were not decided.
+    pub(crate) fn lines(&self) -> Vec<String> {
         let is_violated = |found: &Judgement| matches!(found, Judgement::Violated(_));
         let weakest = |model, found: &Judgement| {
             is_violated(found)
                 && !self.0.iter().any(|(other, found)| is_violated(found) && stronger(model, *other))
         };
-        let violated = self.names(weakest);
-        let reason =
-            self.0.iter().find(|(model, found)| weakest(*model, found)).map(|(_, found)| said(found));
-        let mut text = String::new();
-        if !kept.is_empty() {
-            text += &format!("; still {}", kept.join(", "));
-        }
-        if let Some(reason) = reason {
-            let even = if kept.is_empty() { "not even" } else { "not" };
-            text += &format!("; {even} {}: {reason}", violated.join(" or "));
+        let mut lines = Vec::new();
+        if let Some((_, found)) = self.0.iter().find(|(model, found)| weakest(*model, found)) {
+            let not = if self.kept().is_empty() { "not even" } else { "not" };
+            lines.push(format!("  {not} {}:", self.names(weakest).join(" or ")));
+            lines.push(format!("    {}", said(found)));
         }
         // Models that can never be decided for such a history are left out here. Users who ask for one of them are told.
-        let undecided = |found: &Judgement| matches!(found, Judgement::Unknown(_));
-        let mut reasons = Vec::new();
-        for (_, found) in self.0.iter().filter(|(_, found)| undecided(found)) {
-            let reason = said(found);
-            if !reasons.contains(&reason) {
-                reasons.push(reason);
-            }
+        let open = self.names(|_, found| matches!(found, Judgement::Unknown(_)));
+        let is_late = self.0.iter().any(|(_, found)| matches!(found, Judgement::Unknown(Why::Time(_))));
+        if let Some(first) = open.first() {
+            let when = if is_late { "before the timeout" } else { "in a short search" };
+            lines.push(format!("  not decided {when}: {}; try --consistency {first}", open.join(", ")));
         }
-        for reason in reasons {
-            let open = self.names(|_, found| undecided(found) && said(found) == reason);
-            text += &format!("; open whether {}: {reason}", open.join(", "));
-        }
-        text
+        lines
     }
 
     fn names(&self, is_among: impl Fn(Consistency, &Judgement) -> bool) -> Vec<&'static str> {
@@ -123,11 +118,8 @@ fn said(found: &Judgement) -> String {
     match found {
         Judgement::Holds { .. } => String::new(),
         Judgement::Violated(contradiction) => contradiction.to_string(),
-        Judgement::Unknown(why @ Why::Steps(STEPS)) => {
-            format!("not decided: {why}, and --consistency with its name searches on")
-        }
         Judgement::Unknown(why @ Why::Steps(_)) => {
-            format!("not decided: {why}; --timeout 1h searches for so long")
+            format!("not decided: {why}; give a time, such as --timeout 1h, to search longer")
         }
         Judgement::Unknown(why) => format!("not decided: {why}"),
         Judgement::NotApplicable(reason) => format!("not decidable: {reason}"),

@@ -4,7 +4,7 @@ mod counter;
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
-    DataType, History, HistoryBuilder, Op, Options, Output, Value, Verdict, Violation, check,
+    DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, Violation, check,
 };
 
 /// Whether stores commonly begin with this value, without a write.
@@ -45,52 +45,76 @@ pub(super) fn of(
             };
             Some(format!("; nobody wrote {start}: if that is what was there at first, say --initial {shown}"))
         }
-        DataType::Lock => {
-            let holds = |data_type| is_linearizable(history, data_type, None, options) == Some(true);
-            if holds(DataType::FencedLock) {
-                Some("; if only its owner may release it, say --model fenced-lock".to_owned())
-            } else if holds(DataType::ReentrantLock) {
-                Some("; if its owner may take it again, say --model reentrant-lock".to_owned())
-            } else {
-                None
-            }
-        }
+        DataType::Lock => other_lock(history, violation, options),
         // This tries about ten readings of the numbers.
         DataType::Counter => counter::of(history, violation, has_initial, &options.clone().steps(STEPS / 10)),
         DataType::Bank if !has_initial => {
             let each = average_balance(history)?;
-            let holds = is_linearizable(history, DataType::Bank, Some(each.into()), options) == Some(true);
-            holds.then(|| format!("; if each account has {each} at first, say --initial {each}"))
+            let other = HistoryBuilder::default().data_type(DataType::Bank).initial(each.into());
+            explains_blamed(history, violation, other, options)?
+                .then(|| format!("; if each account has {each} at first, say --initial {each}"))
         }
         _ => None,
+    }
+}
+
+/// Names a lock with owners, if that explains the blamed answer. The history may still go wrong later.
+fn other_lock(history: &History, violation: &Violation, options: &Options) -> Option<String> {
+    let of_type = |data_type| HistoryBuilder::default().data_type(data_type);
+    let explains = |data_type| explains_blamed(history, violation, of_type(data_type), options);
+    let holds = |data_type| is_linearizable(history.operations(), of_type(data_type), options) == Some(true);
+    // Owners allow more than a plain lock only by refusing a release. So that is the sign to go by if the search is not decided.
+    let is_refused = |operation: Operation| {
+        matches!(operation.op, Op::Release { .. })
+            && operation.returned.is_some_and(|answer| answer.output == Output::Bool(false))
+    };
+    let is_fenced = explains(DataType::FencedLock).unwrap_or_else(|| history.operations().any(is_refused));
+    let is_reentrant = match is_fenced {
+        true => !holds(DataType::FencedLock) && holds(DataType::ReentrantLock),
+        false => explains(DataType::ReentrantLock) == Some(true),
+    };
+    if is_reentrant {
+        Some("; if its owner may take it again, say --model reentrant-lock".to_owned())
+    } else {
+        is_fenced.then(|| "; if only its owner may release it, say --model fenced-lock".to_owned())
     }
 }
 
 /// Says that a lock was released by somebody who did not have it, which a plain lock allows.
 pub(super) fn on_owners(history: &History, options: &Options) -> Option<String> {
     let is_lock = history.data_type() == DataType::Lock;
-    let is_broken = || is_linearizable(history, DataType::FencedLock, None, options) == Some(false);
+    let fenced = HistoryBuilder::default().data_type(DataType::FencedLock);
+    let is_broken = || is_linearizable(history.operations(), fenced, options) == Some(false);
     (is_lock && is_broken()).then(|| {
         "somebody released the lock who did not have it, which `lock` allows; --model fenced-lock does not".to_owned()
     })
 }
 
-/// Judges the history as one of another type, or with another start; `None`: it is no such history, or that takes too long.
-fn is_linearizable(
+/// Judges the history up to the blamed answer in the way that `other` is set up. Later answers count as not given yet.
+fn explains_blamed(
     history: &History,
-    data_type: DataType,
-    initial: Option<Value>,
+    violation: &Violation,
+    other: HistoryBuilder,
+    options: &Options,
+) -> Option<bool> {
+    let end = history.operation(violation.stuck).returned?.at;
+    let called = history.operations().filter(|operation| operation.call <= end);
+    let until_then =
+        called.map(|it| Operation { returned: it.returned.filter(|answer| answer.at <= end), ..it });
+    is_linearizable(until_then, other, options)
+}
+
+/// Judges operations with the type and the start that `other` has. `None`: they are no such history, or the check takes too long.
+fn is_linearizable(
+    mut operations: impl Iterator<Item = Operation>,
+    mut other: HistoryBuilder,
     options: &Options,
 ) -> Option<bool> {
     if !options.has_time() {
         return None;
     }
-    let mut other = HistoryBuilder::default().data_type(data_type);
-    if let Some(initial) = initial {
-        other = other.initial(initial);
-    }
-    history.operations().try_for_each(|operation| other.push(operation)).ok()?;
-    // Nobody reads why it is none.
+    operations.try_for_each(|operation| other.push(operation)).ok()?;
+    // An explanation would not be shown.
     match check(&other.finish().ok()?, &options.clone().steps(STEPS).explain(false)) {
         Verdict::Linearizable { .. } => Some(true),
         Verdict::NotLinearizable(_) => Some(false),
@@ -98,18 +122,20 @@ fn is_linearizable(
     }
 }
 
-/// Returns the average balance of the accounts, if it is a whole number. Transfers do not change it.
+/// Returns the average balance of the accounts, if it is a whole number and most reads agree on it. Transfers do not change it.
 fn average_balance(history: &History) -> Option<i64> {
-    let read = history.operations().find_map(|operation| match operation.returned?.output {
-        Output::Array(balances) if !balances.is_empty() => Some(balances),
-        _ => None,
-    })?;
-    let total = read.iter().try_fold(0_i64, |sum, balance| match balance {
-        Value::Number(balance) => sum.checked_add(*balance),
-        Value::Text(_) => None,
-    })?;
-    let accounts = read.len() as i64;
-    (total % accounts == 0).then_some(total / accounts)
+    let total = |operation: Operation| {
+        let Output::Array(balances) = operation.returned?.output else { return None };
+        let total = balances.iter().try_fold(0_i64, |sum, balance| match balance {
+            Value::Number(balance) => sum.checked_add(*balance),
+            Value::Text(_) => None,
+        })?;
+        Some((total, balances.len() as i64))
+    };
+    let totals = history.operations().filter_map(total).collect::<Vec<_>>();
+    let (usual, accounts) = *totals.first()?;
+    let is_usual = 2 * totals.iter().filter(|(total, _)| *total == usual).count() > totals.len();
+    (is_usual && usual.checked_rem(accounts)? == 0).then(|| usual / accounts)
 }
 
 /// The values that the operations of the counterexample read and nobody ever wrote.

@@ -3,13 +3,13 @@ use std::{fs, path::Path};
 
 use serde_json::{Value, json};
 use synod_linearizability::{
-    Consistency, DataType, History, Options, ReadOptions, Value as Datum, Verdict, check, check_consistency,
-    consistency as models, html,
+    Checked, Consistency, DataType, History, Options, ReadOptions, Value as Datum, Verdict,
+    check_consistency, check_how_far, consistency as models, html,
 };
 
 use super::{
     consistency::{self, RequestedModel, Weaker},
-    hints,
+    details, hints,
     refusal::Refusal,
 };
 use crate::{args::LinArgs, exit::Exit};
@@ -22,16 +22,13 @@ pub(crate) struct Judgement {
     /// The history, until `ask_for_more` takes it to judge weaker models.
     history: Option<History>,
     finding: Judged,
-    /// The operations of a violation, each with its line, or the first of them if there are many.
+    /// The lines that are printed below the verdict.
     shown: Vec<String>,
     /// The lines of the operations of a violation.
     lines: Vec<usize>,
     /// Notes for the user about how the history was recorded, such as coarse time stamps.
     remarks: Vec<String>,
 }
-
-/// The number of operations that are listed at most.
-const FEW: usize = 12;
 
 /// What it was judged for, and the verdict.
 #[derive(Debug)]
@@ -58,21 +55,21 @@ impl Judgement {
             ));
         }
         let history = History::read(text, &reading(args)).map_err(Refusal::Malformed)?;
-        let finding = find(path, text, &history, args, options)?;
+        let (finding, reached) = find(path, text, &history, args, options)?;
         let numbers = match &finding {
             Judged::Linearizability(Verdict::NotLinearizable(violation), _) => &violation.counterexample[..],
             Judged::Model(_, models::Judgement::Violated(contradiction)) => &contradiction.operations,
             _ => &[],
         };
-        let line = |&number: &usize| format!("  line {}: {}", history.line(number), history.describe(number));
-        // A single operation is in the sentence of the verdict already.
-        let mut shown: Vec<String> = match numbers.len() {
-            0 | 1 => Vec::new(),
-            _ => numbers.iter().take(FEW).map(line).collect(),
+        let shown = match &finding {
+            Judged::Linearizability(Verdict::NotLinearizable(violation), _) => {
+                details::counterexample(&history, numbers, Some(violation.stuck))
+            }
+            Judged::Linearizability(Verdict::Unknown { why, .. }, _) => {
+                details::undecided(&history, *why, reached)
+            }
+            _ => details::counterexample(&history, numbers, None),
         };
-        if numbers.len() > FEW {
-            shown.push(format!("  … and {} more; --json has the lines of all", numbers.len() - FEW));
-        }
         let lines = numbers.iter().map(|&number| history.line(number)).collect();
         let remarks = remarks(&history, &finding, args.model.is_some(), options);
         Ok(Judgement {
@@ -86,18 +83,20 @@ impl Judgement {
         })
     }
 
-    /// Says which weaker models a history keeps that is not linearizable, unless the user named one model. It may add a hint. Both
-    /// share the time that the verdict left.
+    /// Returns the rest of the verdict's line, if the history is not linearizable: a hint, and which weaker models it keeps, unless the
+    /// user named one model. Both share the time that the verdict left, and the hint comes first because it may undo the verdict.
     pub(super) fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
         let Some(history) = self.history.take() else { return String::new() };
         let Judged::Linearizability(Verdict::NotLinearizable(violation), weaker) = &mut self.finding else {
             return String::new();
         };
-        let mut text = String::new();
+        let mut text = hints::of(&history, violation, args.initial.is_some(), options).unwrap_or_default();
         if args.consistency.is_none() {
-            text = weaker.insert(Weaker::of(&history, options)).text();
+            let weaker = weaker.insert(Weaker::of(&history, options));
+            text += &weaker.kept();
+            self.shown.extend(weaker.lines());
         }
-        text + &hints::of(&history, violation, args.initial.is_some(), options).unwrap_or_default()
+        text
     }
 
     /// Returns notes for the user about how the history was recorded.
@@ -110,7 +109,7 @@ impl Judgement {
         matches!(self.finding, Judged::Linearizability(..))
     }
 
-    /// The operations that contradict each other, or the first of them.
+    /// The lines below the verdict: the counterexample and the weaker models, or what to do about an undecided history.
     pub(super) fn shown(&self) -> &[String] {
         &self.shown
     }
@@ -214,18 +213,19 @@ pub(super) const NOTHING_RECORDED: &str = "no operation was recorded";
 const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt and broadcast, whose nodes it judges itself)";
 pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
+/// Judges the history. If that is not decided, it also returns the operation that the search had come to.
 fn find(
     path: &Path,
     text: &str,
     history: &History,
     args: &LinArgs,
     options: &Options,
-) -> Result<Judged, Refusal> {
+) -> Result<(Judged, Option<usize>), Refusal> {
     if history.is_empty() {
-        return Ok(Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }));
+        return Ok((Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None));
     }
     if history.operations().all(|operation| operation.returned.is_none()) {
-        return Ok(Judged::Nothing(NOTHING_ANSWERED));
+        return Ok((Judged::Nothing(NOTHING_ANSWERED), None));
     }
     let options = options.clone();
     match args.consistency {
@@ -233,14 +233,14 @@ fn find(
         | Some(RequestedModel::Operations(Consistency::Linearizable) | RequestedModel::Transactions(_)) => {}
         Some(RequestedModel::Operations(model)) => {
             let options = if args.timeout.is_none() { options.steps(MOST_STEPS) } else { options };
-            return Ok(Judged::Model(model, check_consistency(history, model, &options)));
+            return Ok((Judged::Model(model, check_consistency(history, model, &options)), None));
         }
     }
-    let verdict = check(history, &options);
+    let Checked { verdict, reached, .. } = check_how_far(history, &options);
     if let Some(page) = &args.html {
         write_page(page, path, history, &verdict).map_err(|error| Refusal::NoPage(page.clone(), error))?;
     }
-    Ok(Judged::Linearizability(verdict, None))
+    Ok((Judged::Linearizability(verdict, None), reached))
 }
 
 /// How many steps the search may take if the user names a weaker model and gives no time: those of about a minute.

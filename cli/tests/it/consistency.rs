@@ -44,20 +44,34 @@ fn what_is_not_linearizable_keeps_something_weaker() {
     // Below each sentence are the operations that it speaks of.
     let (operations, lines): (Vec<&str>, Vec<&str>) =
         text.lines().partition(|line| line.starts_with("  line "));
+    let (weaker, lines): (Vec<&str>, Vec<&str>) = lines.into_iter().partition(|line| line.starts_with("  "));
     assert!(lines.len() == 4 && operations.len() == 8, "{text}");
     assert!(lines.iter().all(|line| line.contains("✗ not linearizable: ")), "{text}");
     assert!(lines[0].ends_with("; still sequential"), "{text}");
-    assert!(lines[1].contains("; still causal; not sequential: no order fits what was read, "), "{text}");
+    assert!(lines[1].ends_with("; still causal"), "{text}");
+    assert!(lines[2].ends_with("; still monotonic-reads, monotonic-writes, writes-follow-reads"), "{text}");
+    // The weakest models that are violated have a line of their own, and so has the reason.
     assert!(
-        lines[2].ends_with(
-            "; still monotonic-reads, monotonic-writes, writes-follow-reads; not read-your-writes: line 2: \
-             client 1: get of \"x\" → null [10, 15] found what was there at first and missed line 1: its client \
-             had called line 1 before"
-        ),
+        weaker[0] == "  not sequential:" && weaker[1].starts_with("    no order fits what was read, "),
         "{text}"
     );
-    assert!(lines[3].contains("; not even sequential: no order of these 2 operations, "), "{text}");
-    assert!(!lines[3].contains("causal"), "what makes no sense for a queue is not spoken of: {text}");
+    assert_eq!(
+        weaker[2..4],
+        [
+            "  not read-your-writes:",
+            "    line 2: client 1: get of \"x\" → null [10, 15] missed the write of line 1 (one client called line 1 and \
+             then line 2) and found the initial value"
+        ]
+    );
+    assert!(
+        weaker[4] == "  not even sequential:"
+            && weaker[5].starts_with("    no order of these 2 operations, "),
+        "{text}"
+    );
+    assert!(
+        weaker.len() == 6 && !lines[3].contains("causal"),
+        "what makes no sense for a queue is not spoken of: {text}"
+    );
     let document: Value =
         serde_json::from_str(&stdout(&synod(&here, "lin --json stale buffers"))).expect("JSON");
     let weaker = |file: usize| &document["files"][file]["weaker"];

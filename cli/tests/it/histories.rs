@@ -85,7 +85,7 @@ const CASES: [(&str, i32, &str); 86] = [
     (
         "read-of-a-failed-write.edn",
         1,
-        "is possible in no order: only line 3 wrote it, and that failed; not even",
+        "is possible in no order: only line 3 wrote it, and that failed\n  not even",
     ),
     ("set-lost-element-3000.edn.gz --memory 100MB", 1, "fits nowhere: it lacks"),
     ("unwritten-value-3000.jsonl.gz", 1, "nobody wrote that value"),

@@ -218,7 +218,10 @@ fn a_bound_leads_to_unknown() {
     fs::write(here.join("hard"), format!("{all}{last}\n")).expect("a file");
     let output = synod(&here, "lin --memory 100KB hard");
     assert_eq!(output.status.code(), Some(3), "{}{}", stdout(&output), stderr(&output));
-    assert!(stdout(&output).contains("? not decided"), "{}", stdout(&output));
+    let text = stdout(&output);
+    assert!(text.contains("? not decided"), "{text}");
+    assert!(text.contains("\n  the search came as far as line 19: client 99: deq"), "{text}");
+    assert!(text.contains("a larger --memory"), "{text}");
 }
 
 /// One kind of lock may be released by anybody, another only by its owner, and the file does not say which one it is about.
@@ -282,4 +285,56 @@ fn a_table_with_expected_values_is_read() {
         stdout(&output),
         stderr(&output)
     );
+}
+
+/// Writes operations that follow one another, each from a client of its own.
+fn write_in_turn(path: &std::path::Path, operations: &[(&str, &str)]) {
+    let line = |(at, (op, output)): (usize, &(&str, &str))| {
+        let (call, end) = (2 * at, 2 * at + 1);
+        format!("{{\"client\":{at},\"call\":{call},\"return\":{end},\"op\":{{{op}}},\"output\":{output}}}\n")
+    };
+    fs::write(path, operations.iter().enumerate().map(line).collect::<String>()).expect("a file");
+}
+
+#[test]
+fn of_a_long_counterexample_the_end_is_shown() {
+    let here = folder("lin-long");
+    let mut operations = vec![(r#""f":"inc""#, "null"); 30];
+    operations.push((r#""f":"read""#, "29"));
+    write_in_turn(&here.join("lost"), &operations);
+    let text = stdout(&synod(&here, "lin lost"));
+    let lines: Vec<&str> = text.lines().collect();
+    assert_eq!(lines[1], "  the last 12 of 31 operations; --json has the lines of all", "{text}");
+    assert!(lines[2].starts_with("  line 20: ") && lines[13].starts_with("  line 31: "), "{text}");
+}
+
+/// The blamed answer is right if the lock knows its owners. That the history goes wrong later does not change that.
+#[test]
+fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
+    let here = folder("lin-owners-broken");
+    let taken = (r#""f":"acquire","owner":"a""#, "true");
+    let (kept, stolen) =
+        ((r#""f":"release","owner":"b""#, "false"), (r#""f":"acquire","owner":"b""#, "true"));
+    write_in_turn(&here.join("fenced"), &[taken, kept, stolen]);
+    write_in_turn(&here.join("reentrant"), &[taken, taken, stolen]);
+    write_in_turn(&here.join("neither"), &[taken, stolen, kept]);
+    let said = |file| stdout(&synod(&here, &format!("lin {file}")));
+    assert!(said("fenced").contains("say --model fenced-lock"), "{}", said("fenced"));
+    assert!(said("reentrant").contains("say --model reentrant-lock"), "{}", said("reentrant"));
+    assert!(!said("neither").contains("--model"), "{}", said("neither"));
+}
+
+#[test]
+fn a_bank_with_other_balances_gets_its_hint_also_if_it_loses_money() {
+    let here = folder("lin-balances-broken");
+    let read = |found| (r#""f":"read""#, found);
+    write_in_turn(&here.join("rich"), &[read("[100,100]"), read("[100,100]"), read("[100,90]")]);
+    write_in_turn(&here.join("usual"), &[read("[11,11]"), read("[10,10]"), read("[10,10]")]);
+    let said = |file| stdout(&synod(&here, &format!("lin --model bank {file}")));
+    assert!(
+        said("rich").contains("sums to 200, not 20; if each account has 100 at first"),
+        "{}",
+        said("rich")
+    );
+    assert!(!said("usual").contains("--initial"), "{}", said("usual"));
 }

@@ -1,7 +1,7 @@
 //! From a cycle to a few operations, and a sentence that says why they contradict each other.
 //!
-//! An operation may be taken away together with all that read its value: what the rest saw, and what it may miss,
-//! stays as it was, so that the rest violates nothing that the whole keeps.
+//! An operation may be taken away together with all operations that read its value. Each remaining read keeps its write, and no further
+//! write has to be visible to it. So the cut cannot create a violation.
 use std::collections::BTreeSet;
 
 use super::{
@@ -202,7 +202,7 @@ impl Speaker<'_> {
         let reason = self.reason(first.step, demand);
         let reader = self.whole(demand.reader);
         if first.step.to == self.facts.len() {
-            return format!("{reader} found what was there at first and missed {missed}: {reason}");
+            return format!("{reader} missed the write of {missed} ({reason}) and found the initial value");
         }
         let back = later.iter().chain(earlier).map(|pair| self.step(pair)).collect::<Vec<_>>().join("; ");
         if demands > 1 || demand.reader == first.step.from {
@@ -210,7 +210,9 @@ impl Speaker<'_> {
             return format!("no order fits what was read, {reader} for one: {first}; {back}");
         }
         let read = self.name(first.step.to);
-        format!("{reader} missed {missed}: {reason}; what it read, of {read}, is older: {back}")
+        format!(
+            "{reader} missed the write of {missed} ({reason}) and found the older value of {read} ({back})"
+        )
     }
 
     fn unwritten(&self, read: u32) -> String {
@@ -253,7 +255,7 @@ impl Speaker<'_> {
             Rule::Visible if demand.via.is_empty() => {
                 let facts = self.facts;
                 if facts.get(step.from).client == facts.get(demand.reader).client {
-                    format!("its client had called {from} before")
+                    format!("one client called {from} and then {reader}")
                 } else {
                     format!("{from} leads to {reader}")
                 }

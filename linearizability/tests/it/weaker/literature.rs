@@ -123,18 +123,18 @@ fn nobody_sees_the_future() {
 fn reasons_name_the_operations() {
     assert_eq!(
         reason("3: z=7; 1: x=1; 1: x?-", ReadYourWrites),
-        "line 3: client 1: get of \"x\" → null [20, 25] found what was there at first and missed line 2: its client \
-         had called line 2 before"
+        "line 3: client 1: get of \"x\" → null [20, 25] missed the write of line 2 (one client called line 2 and \
+         then line 3) and found the initial value"
     );
     assert_eq!(
         reason("1: x=1; 1: x=2; 2: x?2; 2: x?1", MonotonicReads),
-        "line 4: client 2: get of \"x\" → 1 [30, 35] missed line 2: line 2 leads to line 4 by way of line 3; what it \
-         read, of line 1, is older: line 1 comes before line 2 in the order of client 1"
+        "line 4: client 2: get of \"x\" → 1 [30, 35] missed the write of line 2 (line 2 leads to line 4 by way of line 3) \
+         and found the older value of line 1 (line 1 comes before line 2 in the order of client 1)"
     );
     assert_eq!(
         reason("1: x=1; 2: x?1; 2: y=1; 3: y?1; 3: x?-", WritesFollowReads),
-        "line 5: client 3: get of \"x\" → null [40, 45] found what was there at first and missed line 1: line 1 \
-         leads to line 5 by way of line 2, line 3, line 4"
+        "line 5: client 3: get of \"x\" → null [40, 45] missed the write of line 1 (line 1 leads to line 5 by way of \
+         line 2, line 3, line 4) and found the initial value"
     );
     assert_eq!(
         reason("1: x?1; 1: x=1", Causal),

@@ -1,0 +1,54 @@
+//! The lines below a verdict: the operations of a counterexample, or where an undecided search stood and what may help it.
+use synod_linearizability::{History, Why};
+
+/// The number of operations that are listed at most.
+const FEW: usize = 12;
+
+/// Lists a counterexample, which is given in the order of its calls. Of a long one it lists the `wrong` answer and the operations that
+/// were answered last before it, since the cause is most likely among them.
+pub(super) fn counterexample(history: &History, numbers: &[usize], wrong: Option<usize>) -> Vec<String> {
+    let line = |&number: &usize| format!("  line {}: {}", history.line(number), history.describe(number));
+    match numbers.len() {
+        // A single operation is in the sentence of the verdict already.
+        0 | 1 => Vec::new(),
+        2..=FEW => numbers.iter().map(line).collect(),
+        count => {
+            let end = |number: usize| history.operation(number).returned.map(|answer| answer.at);
+            let until = wrong.and_then(end).unwrap_or(u64::MAX);
+            let mut places = (0..count).collect::<Vec<_>>();
+            places.sort_by_cached_key(|&place| {
+                let number = numbers[place];
+                let time = end(number).unwrap_or_else(|| history.operation(number).call);
+                (Some(number) == wrong, time <= until, time)
+            });
+            let last = &mut places[count - FEW..];
+            last.sort_unstable();
+            let head = format!("  the last {FEW} of {count} operations; --json has the lines of all");
+            [head].into_iter().chain(last.iter().map(|&place| line(&numbers[place]))).collect()
+        }
+    }
+}
+
+/// Says which operation the search had `reached` when it met its bound, and what the user can change.
+pub(super) fn undecided(history: &History, why: Why, reached: Option<usize>) -> Vec<String> {
+    let position = reached.map(|number| {
+        let call = history.operation(number).call;
+        let before = history.operations().filter(|operation| operation.call < call).count();
+        let (line, share) = (history.line(number), 100 * before / history.len());
+        format!(
+            "  the search came as far as line {line}: {}, after {share} % of the calls",
+            history.describe(number)
+        )
+    });
+    let bound = if matches!(why, Why::Memory(_)) { "a larger --memory" } else { "a longer --timeout" };
+    let advice = match history.operations().filter(|operation| operation.returned.is_none()).count() {
+        0 => format!(
+            "  try {bound}, or record with fewer clients: the work grows with the operations that overlap"
+        ),
+        count => format!(
+            "  try {bound}, or record shorter runs with fewer or more patient clients: the work grows with the operations \
+             that overlap or have no answer ({count} here)"
+        ),
+    };
+    position.into_iter().chain([advice]).collect()
+}
