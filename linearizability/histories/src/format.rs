@@ -1,4 +1,4 @@
-//! Histories as text: the format of this house, and what others write.
+//! Reads histories from text: Synod's own JSON lines, tables, and the formats of Jepsen and Porcupine.
 pub(crate) mod accounts;
 pub(crate) mod answers;
 mod columns;
@@ -28,7 +28,7 @@ use crate::{DataType, History, HistoryBuilder, HistoryError, Value};
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Format {
-    /// One JSON object a line, the format of this house; or an array of them; or a table with the same columns, separated by
+    /// One JSON object a line, which is Synod's own format; or an array of them; or a table with the same columns, separated by
     /// commas.
     Jsonl,
     /// Jepsen's history: EDN maps with `:process`, `:type`, `:f` and `:value`, one after the other or in one

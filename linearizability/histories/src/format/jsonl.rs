@@ -1,4 +1,4 @@
-//! The history format of this house: one JSON object a line.
+//! Synod's own history format: one JSON object a line.
 //!
 //! ```text
 //! {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}

@@ -52,7 +52,7 @@ pub(super) fn unread_columns(text: &str) -> Vec<String> {
 
 type Object = serde_json::Map<String, serde_json::Value>;
 
-/// The first object with the cells of a row, and its text. In the format of this house, the operation is an object of its own.
+/// The first object with the cells of a row, and its text. In Synod's own format, the operation is an object of its own.
 fn first_operation(text: &str) -> Option<(&str, Object)> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;

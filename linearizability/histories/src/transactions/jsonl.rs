@@ -1,4 +1,4 @@
-//! The history format of this house, for transactions: one JSON object a line.
+//! Synod's own history format, for transactions: one JSON object a line.
 //!
 //! ```text
 //! {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","y",[2,3]]],"ok":true}
