@@ -1,6 +1,6 @@
 //! From "there is no order" to a few operations and a sentence.
 //!
-//! [`first`] finds the first wrong answer. [`shrink`] takes away the operations that the contradiction does not need, unless [`narrow`]
+//! [`first`] finds the first wrong answer. [`shrink`](mod@shrink) takes away the operations that the contradiction does not need, unless [`narrow`]
 //! knows from the data type where to look. [`found`] says what is wrong with the answer.
 pub(crate) mod first;
 pub(crate) mod found;

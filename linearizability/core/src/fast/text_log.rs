@@ -1,7 +1,7 @@
 //! Keys that only get texts appended, which readers get back in one piece. They are judged as logs.
 //!
 //! If no appended text begins with another one (a prefix code), then a text that was read can be taken apart in
-//! one way at most, and says which appends it saw, in which order. The rest is as for a [log](super::log).
+//! one way at most, and says which appends it saw, in which order. The rest is as for a [`log`](mod@super::log).
 use super::{
     Operations, Shortcut,
     log::{self, Chain, Reads},

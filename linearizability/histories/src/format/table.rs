@@ -15,7 +15,7 @@
 //! Columns are known by their usual names, in any order. In the row of a read, `value` is what it found, unless there is a column
 //! for answers. An empty end means that no answer was ever seen; its client may go on. So does an error: nobody can tell whether what
 //! failed took place all the same. A column of HTTP codes says more: see [`http`]. Times are numbers or dates: see
-//! [`times`](super::times). Instead of ends there may be latencies: see [`latency`](super::latency).
+//! [`times`](super::times). Instead of ends there may be latencies: see [`latency`].
 //!
 //! Other lines may stand between the JSON objects, such as those of a log. They are left out and counted if they have nothing that an
 //! operation needs, besides a client. Any other line may be an operation that was damaged, so it is refused.
