@@ -189,6 +189,27 @@ pub fn explore<A: Explored>(
     explore_scope::<A, A::Memory>(scope, A::SYMMETRY, Cluster::check_showing, options, goes_on)
 }
 
+/// Explores one scope breadth first, under the algorithm's [invariants](Simulated::invariants) and its promise. It uses one thread, so
+/// the counterexample is the same on every machine.
+///
+/// # Errors
+/// A node cannot be checked, or the scope's opening cannot happen.
+pub fn explore_with_invariants<A: Simulated>(
+    scope: Scope<A::Node>,
+    limits: Limits,
+) -> Result<Exploration, OptionError> {
+    let options = Options {
+        scope: None,
+        nodes: None,
+        budget: None,
+        engine: Engine::Bfs,
+        threads: 1,
+        limits,
+        show: None,
+    };
+    explore_scope::<A, ()>(scope, None, invariants::check::<A, ()>, &options, &|_| true)
+}
+
 /// Finds an event by its name, which may be written as one word: `a-node-crashed`.
 fn event<A: Simulated, M: Watch<A::Node>>(
     cluster: &Cluster<A::Node, M>,
