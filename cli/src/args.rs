@@ -68,6 +68,9 @@ pub(crate) enum Verb {
     #[cfg(feature = "algorithms")]
     #[command(name = "mapreduce")]
     MapReduce(MapReduceArgs),
+    /// Start, test and grade the course labs
+    #[cfg(feature = "algorithms")]
+    Lab(crate::verbs::lab::LabArgs),
     /// Check the TLA+ specs
     Spec(spec::SpecArgs),
     /// Hold a recorded run to its TLA+ spec, action by action

@@ -126,6 +126,8 @@ fn carry_out() -> Exit {
         Verb::Compare(args) => compare::compare(&args),
         #[cfg(feature = "algorithms")]
         Verb::MapReduce(args) => verbs::mapreduce::mapreduce(&args),
+        #[cfg(feature = "algorithms")]
+        Verb::Lab(args) => verbs::lab::lab(&args),
         Verb::Spec(args) => Ok(spec::spec(&args)),
         Verb::Conform(args) => Ok(conform::conform(&args)),
         Verb::Completions(args) => verbs::man::completions(&args),

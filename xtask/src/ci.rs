@@ -7,7 +7,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use crate::{
-    command::{Missing, TESTS, built_for_tests, cargo, must_hold, optimised, root, target},
+    command::{Missing, TESTS, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target},
     determinism, licences,
 };
 
@@ -32,6 +32,11 @@ pub(crate) const STEPS: &[Step] = &[
     Step { name: "alone", asks: "do `protocol` and `raft` build without the others' features?", run: alone },
     Step { name: "doc", asks: "does the documentation build, with all its links?", run: doc },
     Step { name: "determinism", asks: "do debug and release write the same bytes?", run: determinism::run },
+    Step {
+        name: "labs",
+        asks: "does each course lab give its solution all points, and its mistakes not? (minutes)",
+        run: labs,
+    },
     Step { name: "check", asks: "do the medium scopes of the model checker hold? (minutes)", run: check },
     Step {
         name: "conform",
@@ -60,7 +65,8 @@ pub(crate) fn run(steps: &[&Step]) -> Result<()> {
 }
 
 fn fmt() -> Result<()> {
-    must_hold(&mut cargo("fmt --all --check"))
+    must_hold(&mut cargo("fmt --all --check"))?;
+    must_hold(rustfmt_of_labs()?.arg("--check"))
 }
 
 fn lock() -> Result<()> {
@@ -92,6 +98,12 @@ fn alone() -> Result<()> {
 
 fn doc() -> Result<()> {
     must_hold(cargo("doc --locked --workspace --no-deps").env("RUSTDOCFLAGS", "-D warnings"))
+}
+
+/// Builds and grades the labs of `courses/`. They share one build of the library, in `labs` of the target folder.
+fn labs() -> Result<()> {
+    let mut check = Command::new(built_for_tests("cargo-lab")?);
+    must_hold(check.args(["check", "--desk"]).arg(target()?.join("labs")).current_dir(root()))
 }
 
 /// The small scopes are among the tests, and the large ones have a script of their own.

@@ -35,6 +35,25 @@ pub(crate) fn optimised(line: &str) -> Command {
     command
 }
 
+/// Has rustfmt go through the Rust files of the course labs, which belong to no package.
+pub(crate) fn rustfmt_of_labs() -> Result<Command> {
+    let mut command = Command::new("rustfmt");
+    let mut folders = vec![root().join("courses")];
+    let mut files = Vec::new();
+    while let Some(folder) = folders.pop() {
+        for entry in folder.read_dir().with_context(|| format!("cannot list {}", folder.display()))? {
+            let path = entry?.path();
+            match path.extension() {
+                Some(ending) if ending == "rs" => files.push(path),
+                _ if path.is_dir() => folders.push(path),
+                _ => {}
+            }
+        }
+    }
+    command.args(["--edition", "2024"]).args(files).current_dir(root());
+    Ok(command)
+}
+
 /// Shows what the program prints, and fails if the program does.
 pub(crate) fn must_hold(command: &mut Command) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot start {command:?}"))?;

@@ -1,0 +1,36 @@
+//! `synod lab`: the course labs. The crate `synod-teaching` does the work.
+use std::io;
+
+use clap::Args;
+
+use crate::{
+    exit::{self, Exit},
+    failure::Failure,
+};
+
+const EXAMPLES: &str = "\
+Examples:
+  synod lab list                                  the labs, in the order of a course
+  synod lab start ping ../ping                    a project with a handout, and three functions to write
+  synod lab hint --level 2                        in a project: help with the part that failed last
+  synod lab grade --lab ping class/* --format csv  the points of a class";
+
+#[derive(Debug, Args)]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
+pub(crate) struct LabArgs {
+    #[command(flatten)]
+    args: synod_teaching::LabArgs,
+}
+
+/// A part that loses its points counts as a violated property.
+///
+/// # Errors
+/// The arguments make no sense, a lab does not fit the reference, or the machine is in the way.
+pub(crate) fn lab(LabArgs { args }: &LabArgs) -> Result<Exit, Failure> {
+    match args.run(&mut io::stdout()) {
+        Ok(true) => Ok(Exit::Holds),
+        Ok(false) => Ok(Exit::Violated),
+        Err(error) if error.is_of_the_machine() => Err(Failure::environment(error)),
+        Err(error) => Err(Failure::usage(error)),
+    }
+}

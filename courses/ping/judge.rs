@@ -1,0 +1,118 @@
+//! The parts of the lab `ping`.
+use std::collections::BTreeSet;
+
+use ping::{IsEverybodyThere, Msg, Server, Timeout, Yes};
+use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
+use synod_model_check::{Budget, Scope};
+use synod_teaching_judge::{Trial, Verdict, explore, script};
+
+pub fn a_ping_gets_a_pong(_: &Trial) -> Verdict {
+    script::<RollCall>(2, 2, |cluster| {
+        cluster.call(1, 1, IsEverybodyThere)?;
+        let [Msg::Ping(call)] = cluster.on_the_way(1, 2)[..] else { return Err("n1 should ping n2".into()) };
+        cluster.deliver(1, 2, "Ping")?;
+        cluster
+            .expect(cluster.on_the_way(2, 1) == [Msg::Pong(call)], "n2 should send n1 one Pong for this call")
+    })
+}
+
+pub fn the_client_is_answered(_: &Trial) -> Verdict {
+    script::<RollCall>(3, 3, |cluster| {
+        cluster.call(1, 1, IsEverybodyThere)?;
+        cluster.settle()?;
+        cluster.expect(
+            cluster.answer(1).is_some(),
+            "n1 has a pong of each other server, and should answer c1",
+        )?;
+        cluster.expect(cluster.node(1).waiting.is_empty(), "n1 has answered, and should forget the call")
+    })
+}
+
+pub fn lost_pings_are_sent_again(_: &Trial) -> Verdict {
+    script::<RollCall>(3, 3, |cluster| {
+        cluster.call(1, 1, IsEverybodyThere)?;
+        cluster.settle_among(&[1, 2])?;
+        for _ in 0..2 {
+            cluster.lose(1, 3, "Ping")?;
+            cluster.fire(1, Timeout)?;
+        }
+        cluster.expect(cluster.on_the_way(1, 2).is_empty(), "n2 has answered, and needs no further ping")?;
+        cluster.settle()?;
+        cluster.expect(cluster.answer(1).is_some(), "the third ping has arrived, and c1 should be answered")
+    })
+}
+
+pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    let budget = Budget { requests: 2, duplicates: 1, ..Budget::default() };
+    let scripts = vec![vec![IsEverybodyThere; 2]];
+    explore::<RollCall>(Scope { scripts, ..Scope::new("two calls", "", 3, 3, budget) })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<RollCall>(100).run()
+}
+
+struct RollCall;
+
+impl Algorithm for RollCall {
+    type Node = Server;
+    const NAME: &'static str = "ping";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(nodes: u32) -> u32 {
+        nodes
+    }
+}
+
+impl Simulated for RollCall {
+    fn request(_: ClientId, _: u64, _: &mut Draws) -> IsEverybodyThere {
+        IsEverybodyThere
+    }
+
+    fn invariants() -> Box<dyn Invariants<Server>> {
+        Box::new(Pinged::default())
+    }
+
+    fn properties(_: &u32) -> &'static [&'static str] {
+        &[EVERYBODY]
+    }
+
+    /// There is no answer while anybody is down.
+    fn tolerance(nodes: u32) -> Tolerance {
+        Tolerance { needed: Some(nodes), ..Tolerance::default() }
+    }
+
+    fn label(message: &Msg) -> String {
+        let (Msg::Ping(call) | Msg::Pong(call)) = message;
+        format!("{} for call {} of {}", message.kind(), call.number, call.client)
+    }
+}
+
+const EVERYBODY: &str = "Everybody was there";
+
+/// Remembers who got a ping for which call. A server may say yes only if all the others did.
+#[derive(Clone, Default)]
+struct Pinged(BTreeSet<(Caller, NodeId)>);
+
+impl Observer<Server> for Pinged {
+    fn observe(&mut self, step: &Step<'_, Server>, nodes: Nodes<'_, Server>) -> Result<(), Violation> {
+        let (Place::Node(id), What::Handled { input, effects, .. }) = (step.place, &step.what) else {
+            return Ok(());
+        };
+        if let Input::Message(_, Msg::Ping(call)) = **input {
+            self.0.insert((call, id));
+        }
+        for effect in effects.iter() {
+            if let (Effect::Reply(call, Answer::Done(Yes)), Some(server)) = (effect, nodes.get(id))
+                && let Some(other) = server.others.iter().find(|other| !self.0.contains(&(*call, **other)))
+            {
+                let Caller { client, number, .. } = call;
+                let story = format!(
+                    "{id} says yes to call {number} of {client}, and no ping for it has reached {other}"
+                );
+                return Err(Violation::new(EVERYBODY, story));
+            }
+        }
+        Ok(())
+    }
+}

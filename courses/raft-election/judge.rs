@@ -1,0 +1,207 @@
+//! The parts of the lab `raft-election`.
+use std::time::Duration;
+
+use synod_model_check::{Budget, Scope};
+use synod_raft::{Body, RaftMessage, RoleName, Term, Timer};
+use synod_simulator::{Config, LivenessGoal};
+use synod_teaching_judge::{CLAIM, Done, Trial, Verdict, explore, library::*, script, timed};
+
+// `borrows` in lab.toml brings this file.
+#[rustfmt::skip]
+mod clients;
+pub mod cluster;
+use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};
+
+struct Elections;
+impl Lab for Elections {
+    const NAME: &'static str = "raft-election";
+}
+type Raft = cluster::Raft<Elections>;
+
+/// §5.2
+pub fn a_candidate_asks_for_votes(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        for term in [Term(1), Term(2)] {
+            cluster.forget_messages();
+            cluster.fire(1, Timer::Election)?;
+            let server = cluster.node(1);
+            cluster.expect(server.current_term() == term, "n1 should begin the next term")?;
+            cluster.expect(server.voted_for() == Some(NodeId(1)), "n1 should vote for itself")?;
+            cluster.expect(server.role_name() == RoleName::Candidate, "n1 should be a candidate")?;
+            let question = [RaftMessage { term, body: Body::RequestVote(server.log().last()) }];
+            let asks_all = [2, 3].iter().all(|other| cluster.on_the_way(1, *other) == question);
+            cluster.expect(asks_all, "n1 should send n2 and n3 one RequestVote each, of its new term")?;
+        }
+        Ok(())
+    })
+}
+
+/// §5.2
+pub fn a_majority_elects(_: &Trial) -> Verdict {
+    script::<Raft>(5, settings(5), |cluster| {
+        cluster.fire(1, Timer::Election)?;
+        cluster.fire(5, Timer::Election)?;
+        ask(cluster, 1, 2, true, "n2 has not voted in term 1, and should vote for n1")?;
+        cluster.deliver_a_copy(2, 1, "RequestVoteReply")?;
+        cluster.deliver(2, 1, "RequestVoteReply")?;
+        ask(cluster, 1, 5, false, "n5 has voted for itself, and should refuse n1")?;
+        cluster.deliver(5, 1, "RequestVoteReply")?;
+        cluster.expect(
+            !cluster.node(1).is_leader(),
+            "only n1 and n2 of five have voted for n1, so it must not lead",
+        )?;
+        ask(cluster, 1, 3, true, "n3 has not voted in term 1, and should vote for n1")?;
+        cluster.deliver(3, 1, "RequestVoteReply")?;
+        cluster
+            .expect(cluster.node(1).is_leader(), "n1, n2 and n3 of five have voted for n1, so it should lead")
+    })
+}
+
+/// §5.2
+pub fn one_vote_a_term(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        cluster.fire(1, Timer::Election)?;
+        cluster.fire(2, Timer::Election)?;
+        cluster.deliver_a_copy(1, 3, "RequestVote")?;
+        cluster.lose(3, 1, "RequestVoteReply")?;
+        ask(cluster, 1, 3, true, "n1 asks again, and n3 should repeat its vote")?;
+        cluster.deliver(3, 1, "RequestVoteReply")?;
+        // The crash takes every record that the answer did not wait for.
+        cluster.crash(3, 9)?;
+        cluster.boot(3)?;
+        ask(cluster, 2, 3, false, "n3 has voted for n1 in term 1, and should refuse n2")
+    })
+}
+
+/// §5.1
+pub fn the_later_term_wins(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        cluster.fire(1, Timer::Election)?;
+        ask(cluster, 1, 2, true, "n2 has not voted in term 1, and should vote for n1")?;
+        cluster.fire(1, Timer::Election)?;
+        cluster.deliver(2, 1, "RequestVoteReply")?;
+        cluster
+            .expect(!cluster.node(1).is_leader(), "n2's vote is for term 1, and must not count in term 2")?;
+        ask(cluster, 1, 2, true, "n2 has not voted in term 2, and should vote for n1")?;
+        cluster.deliver(2, 1, "RequestVoteReply")?;
+        cluster.expect(
+            cluster.node(1).is_leader(),
+            "n1 and n2 have voted for n1 in term 2, so it should lead",
+        )?;
+        // n3 hears of term 2 from the leader, and has not voted in it.
+        cluster.deliver(1, 3, "AppendEntries")?;
+        cluster.fire(3, Timer::LeaderContact)?;
+        ask(cluster, 1, 3, false, "n3 is in term 2, and should refuse a request of term 1")?;
+        cluster.fire(2, Timer::Election)?;
+        cluster.deliver(2, 1, "RequestVote")?;
+        let server = cluster.node(1);
+        let follows = server.current_term() == Term(3) && server.role_name() == RoleName::Follower;
+        cluster.expect(follows, "n1 has heard of term 3, and should be a follower in it")
+    })
+}
+
+/// §5.4.1
+pub fn only_an_up_to_date_log_wins(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        // n1 gets two entries of term 1, and n2 one of term 2. Nobody else gets any.
+        elect(cluster, 1, &[2, 3])?;
+        cluster.call(1, 1, put(1))?;
+        elect(cluster, 2, &[3])?;
+        cluster.deliver(2, 1, "RequestVote")?;
+        cluster.expect(
+            answer(cluster, 1, 2) == Some(false),
+            "n2 asked with an empty log, and n1 should refuse",
+        )?;
+        campaign(cluster, 1, &[2])?;
+        let why = "n1's log is longer, but n2's ends in a later term: n2 should refuse n1";
+        cluster.expect(!cluster.node(1).is_leader(), why)?;
+        campaign(cluster, 2, &[1])?;
+        cluster.expect(
+            cluster.node(2).is_leader(),
+            "n2's log ends in a later term than n1's: n1 should vote for n2",
+        )
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        elect(cluster, 1, &[2])?;
+        cluster.settle_among(&[1, 2])?;
+        cluster.call(1, 1, put(1))?;
+        campaign(cluster, 2, &[1])?;
+        cluster.expect(
+            !cluster.node(2).is_leader(),
+            "both logs end in term 1, and n1's is longer: n1 should refuse n2",
+        )
+    })
+}
+
+/// The oldest request of a candidate arrives, and the answer must be as `granted` says.
+fn ask(cluster: &mut Cluster<'_>, candidate: u32, voter: u32, granted: bool, claim: &str) -> Done {
+    let before = cluster.on_the_way(voter, candidate).len();
+    cluster.deliver(candidate, voter, "RequestVote")?;
+    let answers = cluster.on_the_way(voter, candidate).len() > before;
+    cluster
+        .expect(answers, &format!("n{voter} should answer n{candidate}, whether it votes for it or not"))?;
+    cluster.expect(answer(cluster, voter, candidate) == Some(granted), claim)
+}
+
+/// The voter's latest answer.
+fn answer(cluster: &Cluster<'_>, voter: u32, candidate: u32) -> Option<bool> {
+    let message = cluster.on_the_way(voter, candidate).pop()?;
+    if let Body::RequestVoteReply { granted } = message.body { Some(granted) } else { None }
+}
+
+/// The reference takes less than half of this.
+const LIMIT: Duration = Duration::from_secs(2);
+const LEADER_FALLS: &str = r#"
+name = "the leader falls"
+heal_at = "99%"
+[[rule]]
+at = "2s"
+pick = [{ do = "crash", who = "leader", lasts = "3s..3s" }]
+"#;
+
+/// §5.6
+pub fn there_is_a_leader_in_time(trial: &Trial) -> Verdict {
+    let falls = scenario::<Raft>(LEADER_FALLS).map_err(|error| error.to_string())?;
+    trial.seeds(30).try_for_each(|seed| {
+        let nodes = [3, 5, 7][(seed % 3) as usize];
+        let liveness = LivenessGoal { operations: 0, within: LIMIT };
+        let mut run = Config { nodes, clients: 1, safety: 2 * LIMIT, liveness, ..Config::new(seed) };
+        run.client.think = 3 * LIMIT..4 * LIMIT;
+        timed::<Raft, _>(run.with_scenario(falls.clone()), settings(nodes), Leaders::default(), |seen, _| {
+            let why = match (seen.before_the_crash, seen.after_it) {
+                (false, _) => "nothing went wrong, and nobody led within 2 s",
+                (_, false) => "the leader crashed, and nobody took its place within 2 s",
+                _ => return Ok(()),
+            };
+            Err(Violation::new(CLAIM, why))
+        })
+    })
+}
+
+/// Whether somebody led.
+#[derive(Default)]
+struct Leaders {
+    has_crashed: bool,
+    before_the_crash: bool,
+    after_it: bool,
+}
+
+impl Observer<FullNode> for Leaders {
+    fn observe(&mut self, step: &Step<'_, FullNode>, nodes: Nodes<'_, FullNode>) -> Result<(), Violation> {
+        self.has_crashed |= matches!(step.what, What::Crashed { .. });
+        let led = if self.has_crashed { &mut self.after_it } else { &mut self.before_the_crash };
+        *led |=
+            !matches!(step.what, What::Crashed { .. }) && nodes.iter().any(|(_, server)| server.is_leader());
+        Ok(())
+    }
+}
+
+pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    let budget = Budget { timers: 2, ..Budget::default() };
+    let fires = |timer: &Timer| *timer == Timer::Election;
+    explore::<Raft>(Scope { fires, ..Scope::new("elections", "", 3, settings(3), budget) })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Raft>(200).run()
+}

@@ -1,0 +1,156 @@
+//! The program that `cargo test` runs in a student's project, and that the grader runs for each part.
+use std::{
+    env, fs, io,
+    path::Path,
+    process::{self, ExitCode},
+    sync::mpsc::{self, RecvTimeoutError},
+    thread,
+    time::Duration,
+};
+
+use anstream::println;
+use synod_lab::styles::{BAD, DIM, GOOD};
+use synod_teaching_pointer::{Functions, install, plant};
+
+use crate::{Story, Trial, Verdict, story::caught};
+
+/// A part of a lab, as `lab.toml` describes it.
+#[derive(Clone, Copy, Debug)]
+pub struct Part {
+    pub name: &'static str,
+    pub points: u32,
+    /// The earlier parts that must hold for this one to be judged.
+    pub needs: &'static [&'static str],
+    pub judge: fn(&Trial) -> Verdict,
+}
+
+/// Where the film of a failure is written, beside `Cargo.toml`.
+const FAILURES: &str = "synod-failures";
+
+/// Judges the parts with the student's functions.
+///
+/// | arguments | what it does |
+/// |---|---|
+/// | none | judges the parts in their order, and tells the story of the first that fails |
+/// | `WORD` | the same for the parts that have this word in their names |
+/// | `--status` | judges all parts, without stories |
+/// | `--grade PART` | reads `FIRST_SEED JOBS` from stdin, and prints the verdict as JSON |
+pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
+    install(functions);
+    let words: Vec<String> = env::args().skip(1).collect();
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let holds = match words[..] {
+        ["--grade", name] => grade(parts.iter().find(|part| part.name == name)).is_some(),
+        ["--status"] => status(parts),
+        // Editors pass flags that are meant for Rust's own test harness.
+        _ => test(parts, words.iter().find(|word| !word.starts_with('-')).unwrap_or(&"")),
+    };
+    if holds { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn test(parts: &[Part], word: &str) -> bool {
+    let chosen: Vec<&Part> = parts.iter().filter(|part| part.name.contains(word)).collect();
+    if chosen.is_empty() {
+        let names: Vec<&str> = parts.iter().map(|part| part.name).collect();
+        println!("no part has {word:?} in its name; the parts are {}", names.join(", "));
+        return false;
+    }
+    println!();
+    for (part, done) in chosen.iter().zip(1..) {
+        let verdict = watched(part);
+        println!("{}", row(part, Some(verdict.is_ok())));
+        if let Err(story) = verdict {
+            tell(part, &story);
+            if done < chosen.len() {
+                println!("  {DIM}{} more after this one{DIM:#}", chosen.len() - done);
+            }
+            println!();
+            return false;
+        }
+    }
+    let points = |parts: &mut dyn Iterator<Item = &Part>| parts.map(|part| part.points).sum::<u32>();
+    println!("\n{} of {} points\n", points(&mut chosen.into_iter()), points(&mut parts.iter()));
+    true
+}
+
+fn tell(part: &Part, story: &Story) {
+    println!("\n{}\n", story.text);
+    let folder = Path::new(FAILURES);
+    // `cargo lab hint` reads which part failed last.
+    let kept = fs::create_dir_all(folder).and_then(|()| fs::write(folder.join("last"), part.name));
+    if let Ok(Some(film)) = caught(|| story.film()) {
+        let path = folder.join(format!("{}.html", part.name));
+        match kept.and_then(|()| fs::write(&path, film)) {
+            Ok(()) => println!("  film:  {OPEN} {}", path.display()),
+            Err(error) => println!("  no film: {}: {error}", path.display()),
+        }
+    }
+    println!("  again: cargo test {0}\n  hint:  cargo lab hint {0}", part.name);
+}
+
+/// The command that shows a page in a browser.
+const OPEN: &str = match (cfg!(target_os = "macos"), cfg!(windows)) {
+    (true, _) => "open",
+    (_, true) => "start",
+    _ => "xdg-open",
+};
+
+fn status(parts: &[Part]) -> bool {
+    let (mut held, mut points) = (Vec::new(), 0);
+    for part in parts {
+        let holds = part.needs.iter().all(|name| held.contains(name)).then(|| watched(part).is_ok());
+        println!("{}", row(part, holds));
+        if holds == Some(true) {
+            held.push(part.name);
+            points += part.points;
+        }
+    }
+    println!("\n{points} of {} points", parts.iter().map(|part| part.points).sum::<u32>());
+    held.len() == parts.len()
+}
+
+/// `holds` is `None` for a part that was not judged.
+fn row(Part { name, points, .. }: &Part, holds: Option<bool>) -> String {
+    match holds {
+        Some(true) => format!("{GOOD}✓{GOOD:#} {name:<44} {points:>3} of {points}"),
+        Some(false) => format!("{BAD}✗ {name:<44}{BAD:#}   0 of {points}"),
+        None => format!("{DIM}· {name:<44}   0 of {points}: it needs an earlier part{DIM:#}"),
+    }
+}
+
+/// The seeds come through stdin, so that no list of processes shows them.
+fn grade(part: Option<&Part>) -> Option<()> {
+    let line = io::stdin().lines().next()?.ok()?;
+    let (first_seed, jobs) = line.split_once(' ')?;
+    let trial = Trial { first_seed: first_seed.parse().ok()?, jobs: jobs.parse().ok() };
+    let story = judged(part?, &trial).err();
+    let story = story.map(|story| serde_json::json!({ "text": story.text, "steps": story.steps }));
+    println!("{}", story.unwrap_or_default());
+    Some(())
+}
+
+fn judged(part: &Part, trial: &Trial) -> Verdict {
+    // A bug stays planted after its part, because the film of a story needs it.
+    plant(None);
+    caught(|| (part.judge)(trial))?
+}
+
+/// A part takes seconds. A function that never returns cannot be counted or stopped, so the process ends after this time.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Judges a part with the public seeds, and ends the process if that does not end.
+fn watched(part: &Part) -> Verdict {
+    let (is_judging, ended) = mpsc::channel::<()>();
+    let name = part.name;
+    thread::spawn(move || {
+        if ended.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout) {
+            println!(
+                "{BAD}✗ {name}{BAD:#} has not ended after {PATIENCE:?}: does one of your functions loop for ever?"
+            );
+            process::exit(1);
+        }
+    });
+    let verdict = judged(part, &Trial { first_seed: 0, jobs: None });
+    drop(is_judging);
+    verdict
+}

@@ -1,0 +1,37 @@
+//! Judges the parts of a course lab, and tells why one fails.
+//!
+//! A lab's `judge.rs` has one function for each of its parts, which takes a [`Trial`] and returns a [`Verdict`]:
+//!
+//! | to judge | use |
+//! |---|---|
+//! | one claim of the paper, by directing a small cluster | [`script`] |
+//! | many clusters under faults | [`Trial::sweep`] |
+//! | every order of a small cluster | [`explore`] |
+//! | a limit in virtual time, or a count | [`timed`] |
+//! | a plain function or a data type | [`holds`], [`Trial::cases`] |
+//!
+//! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test` runs in a student's project.
+mod story;
+pub use story::{CLAIM, Story, Verdict, holds};
+
+mod trial;
+pub use trial::{Sweep, Trial, explore, timed};
+
+mod script;
+pub use script::{Done, Script, script};
+
+mod harness;
+pub use harness::{Part, main};
+
+pub use synod_teaching_pointer::plant;
+
+/// `synod-lab` as its own files name it. A judge that borrows a file of `lab/src` begins with `use synod_teaching_judge::library::*`, and
+/// the file's `crate::…` paths resolve.
+pub mod library {
+    pub use synod_lab::*;
+
+    /// The public items of the module of this name, which `synod-lab` itself keeps private.
+    pub mod simulated {
+        pub use synod_lab::{Invariants, Simulated, Usual, in_words, scenario, simulate};
+    }
+}

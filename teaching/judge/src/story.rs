@@ -1,0 +1,97 @@
+//! Why a part fails, in words for a student.
+use std::{
+    panic::{self, AssertUnwindSafe},
+    sync::{Mutex, Once, PoisonError},
+};
+
+use synod_lab::{Counterexample, Subject, counterexample::MOST_ROWS};
+use synod_model_check::ASSERTION;
+use synod_teaching_pointer::recording;
+
+/// A part holds, or there is a story of why it does not.
+pub type Verdict = Result<(), Story>;
+
+/// What went wrong. It names no seed, so that it can be shown to a student whose submission was graded with secret seeds.
+#[derive(Debug)]
+pub struct Story {
+    pub text: String,
+    /// How many rows its diagram shows, or how many lines it has if there is no diagram.
+    pub steps: usize,
+    run: Option<Box<(&'static Subject, Counterexample)>>,
+}
+
+/// A run that depends on its times is drawn with so many rows. Its heartbeats are counted and not drawn.
+const TIMED_ROWS: usize = 20;
+
+/// The property of a violation whose sentence speaks for itself. A story does not name it.
+pub const CLAIM: &str = "A claim";
+
+impl Story {
+    /// Draws a run, with what the student's code prints in it.
+    pub fn of(subject: &'static Subject, found: Counterexample) -> Story {
+        let found = Counterexample { seed: None, ..found };
+        let most = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
+        let ((diagram, steps), printed) = recording(|| found.diagram(subject, most));
+        // The note at the end of a headline is for authors of invariants.
+        let headline = found.headline(None).into_iter().take_while(|line| !line.starts_with("  note:"));
+        let lines = [headline.collect(), vec![String::new()], diagram].concat();
+        let text = anstream::adapter::strip_str(&lines.join("\n")).to_string();
+        let text = text.trim_start_matches("✗ ").replacen(&format!("{CLAIM} violated: "), "", 1);
+        let text = text.replacen(&format!("{ASSERTION} violated: "), "a panic in ", 1);
+        let steps = if found.needs_timing() { steps.min(most) } else { steps };
+        Story { text, steps, run: Some(Box::new((subject, found))) }.with_printed(&printed)
+    }
+
+    /// Puts a sentence before the story.
+    #[must_use]
+    pub fn after(self, sentence: &str) -> Story {
+        Story { text: format!("{sentence}\n{}", self.text), ..self }
+    }
+
+    /// The run as a page for a browser, if the story has one.
+    pub fn film(&self) -> Option<String> {
+        let (subject, found) = self.run.as_deref()?;
+        Some(found.film(subject))
+    }
+
+    fn with_printed(mut self, printed: &[String]) -> Story {
+        if !printed.is_empty() {
+            self.text += &format!("\n\n  your code printed:\n    {}", printed.join("\n    "));
+        }
+        self
+    }
+}
+
+impl From<String> for Story {
+    fn from(text: String) -> Story {
+        Story { steps: text.lines().count(), text, run: None }
+    }
+}
+
+/// Judges plain functions. A panic is a story too, such as that of a `todo!`.
+///
+/// # Errors
+/// What `claim` returns or panics with, and what the student's code printed.
+pub fn holds(claim: impl FnOnce() -> Result<(), String>) -> Verdict {
+    let (result, printed) = recording(|| caught(claim).flatten());
+    result.map_err(|why| Story::from(why).with_printed(&printed))
+}
+
+/// The message of the first panic since [`caught`] began, on any thread.
+static PANIC: Mutex<Option<String>> = Mutex::new(None);
+
+/// Turns a panic into its message and place. It also silences all later panics of this process.
+pub(crate) fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+    static INSTALLED: Once = Once::new();
+    let first = || PANIC.lock().unwrap_or_else(PoisonError::into_inner);
+    INSTALLED.call_once(|| {
+        panic::set_hook(Box::new(move |panic| {
+            let message = panic.payload_as_str().unwrap_or("a panic without a message");
+            let place = panic.location().map(|at| format!(" ({}:{})", at.file(), at.line()));
+            first().get_or_insert(format!("{message}{}", place.unwrap_or_default()));
+        }));
+    });
+    first().take();
+    // What the panic leaves half changed is not used again: the part ends with it.
+    panic::catch_unwind(AssertUnwindSafe(run)).map_err(|_| first().take().unwrap_or_default())
+}

@@ -1,0 +1,181 @@
+//! The ways to judge that draw seeds or search: sweeps, random cases, timed runs, and every order.
+use std::{
+    ops::Range,
+    path::Path,
+    sync::atomic::{AtomicBool, Ordering},
+};
+
+use synod_lab::{
+    ConfigOf, Counterexample, Draws, Fault, Observer, Simulated, Subject, Violation,
+    counterexample::Course,
+    explore::{Limits, explore_with_invariants},
+    simulate,
+    simulator::{CONVERGENCE, Config, Outcome, Site},
+    sweep::{self, Options, Progress, Report, plan::Seeds, tally::Violated},
+    verdict::{LIVENESS, TERMINATION},
+};
+use synod_model_check::Scope;
+
+use crate::{Story, Verdict, holds, story::caught};
+
+/// The seeds and the threads with which a part is judged.
+#[derive(Clone, Copy, Debug)]
+pub struct Trial {
+    /// 0 in a student's project. The grader derives another one from its secret.
+    pub(crate) first_seed: u64,
+    /// `None`: one per core.
+    pub(crate) jobs: Option<usize>,
+}
+
+impl Trial {
+    /// So many seeds. Everything that a part leaves to chance must come from them.
+    pub fn seeds(&self, count: u64) -> Range<u64> {
+        self.first_seed..self.first_seed + count
+    }
+
+    /// Describes a sweep over so many seeds, as `synod sweep` makes it. [`Sweep::run`] carries it out.
+    pub fn sweep<A: Simulated>(&self, seeds: u64) -> Sweep {
+        let subject = subject::<A>();
+        let Range { start: from, end: to } = self.seeds(seeds);
+        let options =
+            Options { jobs: self.jobs, keep_going: true, ..Options::new(subject, Seeds { from, to }) };
+        Sweep { subject, options, ignored: &[] }
+    }
+
+    /// Judges so many random cases of plain functions. `case` also gets the number of the case, from 0 on: if cases grow with it, the
+    /// first one that fails is a small one.
+    ///
+    /// # Errors
+    /// What the first case that fails returns or panics with.
+    pub fn cases(&self, count: u64, case: impl Fn(u64, &mut Draws) -> Result<(), String>) -> Verdict {
+        let mut cases = (0..).zip(self.seeds(count));
+        cases.try_for_each(|(nth, seed)| holds(|| case(nth, &mut Draws::new(seed, Site::Workload, 0, 0))))
+    }
+}
+
+/// The functions of an algorithm, compiled once in the crate that names it.
+pub(crate) const fn subject<A: Simulated>() -> &'static Subject {
+    &const { Subject::of::<A>() }
+}
+
+/// Many small clusters, each with faults of its own.
+#[derive(Debug)]
+#[must_use = "`run` carries it out"]
+pub struct Sweep {
+    subject: &'static Subject,
+    options: Options,
+    ignored: &'static [&'static str],
+}
+
+/// If a story has more steps than this, the next seeds that fail are shrunk too, up to [`MOST_SHRUNK`] in all.
+const SHORT: usize = 30;
+const MOST_SHRUNK: usize = 4;
+
+impl Sweep {
+    /// Only these faults strike.
+    pub fn faults(mut self, faults: &[Fault]) -> Sweep {
+        self.options.faults = faults.to_vec();
+        self
+    }
+
+    /// A cluster that does not serve or converge after the heal passes. Another part should judge that.
+    pub fn safety_only(self) -> Sweep {
+        Sweep { ignored: &[LIVENESS, TERMINATION, CONVERGENCE], ..self }
+    }
+
+    /// Runs the seeds.
+    ///
+    /// # Errors
+    /// The shrunk story of a seed that fails.
+    pub fn run(&self) -> Verdict {
+        let Seeds { mut from, to } = self.options.seeds;
+        let mut stories: Vec<Story> = Vec::new();
+        while stories.len() < MOST_SHRUNK && stories.iter().all(|story| story.steps > SHORT) {
+            let Some(Violated { seed, property, .. }) = self.first_violated(from..to)? else { break };
+            stories.push(match Report::of(self.subject, &self.options, Path::new(""), seed) {
+                Some(report) => Story::of(self.subject, report.found.counterexample),
+                None => format!("{property} violated, in a run that cannot be repeated").into(),
+            });
+            from = seed + 1;
+        }
+        stories.into_iter().min_by_key(|story| story.steps).map_or(Ok(()), Err)
+    }
+
+    fn first_violated(&self, mut seeds: Range<u64>) -> Result<Option<Violated>, String> {
+        if seeds.is_empty() {
+            return Ok(None);
+        }
+        // Which thread panics first is left to chance. So after a panic outside of a node, the seeds are run one by one.
+        caught(|| self.swept(seeds.clone())).unwrap_or_else(|_| {
+            seeds.find_map(|seed| caught(|| self.swept(seed..seed + 1)).flatten().transpose()).transpose()
+        })
+    }
+
+    fn swept(&self, seeds: Range<u64>) -> Result<Option<Violated>, String> {
+        let options = Options { seeds: Seeds { from: seeds.start, to: seeds.end }, ..self.options.clone() };
+        let has_enough = AtomicBool::new(false);
+        let mut first = First { ignored: self.ignored, has_enough: &has_enough, found: None };
+        let swept = sweep::sweep(self.subject, &options, &has_enough, &mut first);
+        match (first.found, swept.refused) {
+            (None, Some((_, error))) => Err(format!("the lab describes a run that makes no sense: {error}")),
+            (found, _) => Ok(found),
+        }
+    }
+}
+
+/// Ends a sweep at the first violation that counts. Seeds end in their order, whatever the number of threads.
+struct First<'a> {
+    ignored: &'a [&'a str],
+    has_enough: &'a AtomicBool,
+    found: Option<Violated>,
+}
+
+impl Progress for First<'_> {
+    fn done(&mut self, _: u64, violated: Option<&Violated>) {
+        if let Some(violated) = violated.filter(|it| !self.ignored.contains(&it.property.as_str())) {
+            self.found.get_or_insert_with(|| violated.clone());
+            self.has_enough.store(true, Ordering::Relaxed);
+        }
+    }
+}
+
+/// A search ends after so many states. The first states of a breadth-first search are always the same ones.
+const MOST_STATES: u64 = 400_000;
+
+/// Tries every order of a small cluster, under the algorithm's invariants and its promise.
+///
+/// # Errors
+/// A shortest way to a violation, or that there are too many states to try them all.
+pub fn explore<A: Simulated>(scope: Scope<A::Node>) -> Verdict {
+    let limits = Limits { states: Some(MOST_STATES), ..Limits::default() };
+    let explored = explore_with_invariants::<A>(scope, limits).map_err(|error| error.to_string())?;
+    match explored.found {
+        Some(found) => Err(Story::of(subject::<A>(), found.counterexample)),
+        None if explored.is_exhausted => Ok(()),
+        None => Err(format!(
+            "this small cluster has more than {MOST_STATES} states, so not all were tried: does your code send messages that \
+             nobody needs?"
+        )
+        .into()),
+    }
+}
+
+/// Makes one run with times, under the algorithm's invariants. `judge` then gets `observer` and the outcome, and says what was too late
+/// or too much. The story draws the end of the run, so a short run tells more.
+///
+/// # Errors
+/// An invariant is violated, or `judge` returns a violation.
+pub fn timed<A: Simulated, O: Observer<A::Node>>(
+    config: Config,
+    node: ConfigOf<A>,
+    mut observer: O,
+    judge: impl FnOnce(O, &Outcome<A::Node>) -> Result<(), Violation>,
+) -> Verdict {
+    let settings = serde_json::to_value(&node).map_err(|error| error.to_string())?;
+    let outcome = simulate::<A>(&config, node, &mut observer).map_err(|error| error.to_string())?;
+    let Some(violation) = outcome.violation.clone().or_else(|| judge(observer, &outcome).err()) else {
+        return Ok(());
+    };
+    let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
+    Err(Story::of(subject::<A>(), Counterexample { seed: None, nodes, node: settings, violation, course }))
+}

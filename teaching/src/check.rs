@@ -1,0 +1,51 @@
+//! Holds a lab to what it promises, by grading its own solution, no solution, and its typical mistakes.
+use crate::{Bodies, Desk, DeskOptions, Format, Grade, Project, Result, Submission};
+
+/// The story of a typical mistake has at most so many steps.
+const MOST_STEPS: usize = 30;
+
+/// Checks a lab, and says whether it holds. `tell` gets a line for each check, followed by the grade if it fails or `shows_all` is set.
+///
+/// # Errors
+/// The lab cannot be cut or built.
+pub fn check(
+    project: &Project,
+    options: &DeskOptions,
+    shows_all: bool,
+    tell: &mut dyn FnMut(&str) -> Result,
+) -> Result<bool> {
+    let desk = Desk::open(project, options)?;
+    let lab = &project.lab;
+    let mut holds = desk.warnings.is_empty();
+    let mark = |holds| if holds { '✓' } else { '✗' };
+    tell(&format!(
+        "{} {}: it compiles without a warning\n{}",
+        mark(holds),
+        lab.name,
+        desk.warnings.concat()
+    ))?;
+    let mut expect = |claim: &str, bodies, is_right: &dyn Fn(&Grade) -> bool| {
+        let grade = desk.grade(&Submission::of(claim, &project.solution(bodies)?))?;
+        let is_right = is_right(&grade);
+        holds &= is_right;
+        let steps = grade.failed().map(|(_, story)| story.steps).max().filter(|_| grade.points > 0);
+        let steps = steps.map(|steps| format!(", told in {steps} steps at most")).unwrap_or_default();
+        let row =
+            format!("{} {}: {claim} ({} of {}{steps})\n", mark(is_right), lab.name, grade.points, grade.of);
+        tell(&if shows_all || !is_right { row + &Format::Text.write(&[grade]) } else { row })
+    };
+    expect("the reference gets all points", Bodies::Reference, &|grade| grade.points == grade.of)?;
+    expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, &|grade| {
+        grade.points == 0
+            && grade.failed().any(|(_, story)| story.text.contains("not yet implemented: write `"))
+    })?;
+    expect("empty bodies get none", Bodies::Empty, &|grade| grade.points == 0 && grade.problem.is_none())?;
+    for mistake in &lab.mistakes {
+        let claim = format!("\"{}\" loses {}", mistake.name, mistake.loses.join(", "));
+        expect(&claim, Bodies::Mistaken(mistake), &|grade| {
+            grade.failed().map(|(name, _)| name).eq(&mistake.loses)
+                && grade.failed().all(|(_, story)| story.steps <= MOST_STEPS)
+        })?;
+    }
+    Ok(holds)
+}

@@ -1,0 +1,98 @@
+//! The checkout of Synod that labs are cut from.
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+};
+
+use crate::{Error, Lab, Result, error::read};
+
+/// Texts by their paths, which have forward slashes.
+pub(crate) type Files = BTreeMap<String, String>;
+
+/// A folder with Synod's crates and `courses/`.
+#[derive(Clone, Debug)]
+pub struct Checkout {
+    root: PathBuf,
+}
+
+impl Checkout {
+    /// Opens the checkout in this folder, or else the one that this program was built from.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn open(folder: Option<&Path>) -> Result<Checkout> {
+        let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let root = folder.unwrap_or(&built_from).canonicalize().ok();
+        match (root.filter(|root| root.join("courses").is_dir() && root.join("teaching").is_dir()), folder) {
+            (Some(root), _) => Ok(Checkout { root }),
+            (None, Some(folder)) => Err(Error::Usage(format!(
+                "--path {}: there is no checkout of Synod, which has the folders courses and teaching",
+                folder.display()
+            ))),
+            (None, None) => Err(Error::Usage(
+                "the checkout that this program was built from is gone; say where one is: --path DIR".into(),
+            )),
+        }
+    }
+
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// All labs, in the order of a course.
+    ///
+    /// # Errors
+    /// One of them cannot be read.
+    pub fn labs(&self) -> Result<Vec<Lab>> {
+        let mut labs = self.names()?.iter().map(|name| self.lab(name)).collect::<Result<Vec<_>>>()?;
+        labs.sort_by_key(|lab| lab.order);
+        Ok(labs)
+    }
+
+    /// The lab of this name.
+    ///
+    /// # Errors
+    /// There is none, or it cannot be read.
+    pub fn lab(&self, name: &str) -> Result<Lab> {
+        let names = self.names()?;
+        if !names.iter().any(|known| known == name) {
+            return Err(Error::Usage(format!("there is no lab {name:?}; the labs are {}", names.join(", "))));
+        }
+        Lab::parse(name, &self.read(&format!("courses/{name}/lab.toml"))?)
+    }
+
+    fn names(&self) -> Result<Vec<String>> {
+        let mut names = self.entries("courses")?;
+        names.retain(|name| self.root.join("courses").join(name).join("lab.toml").is_file());
+        Ok(names)
+    }
+
+    pub(crate) fn read(&self, path: &str) -> Result<String> {
+        read(&self.root.join(path))
+    }
+
+    /// The Rust files in a folder and below it. A folder that does not exist has none.
+    pub(crate) fn sources(&self, folder: &str) -> Result<Files> {
+        let mut files = Files::new();
+        if self.root.join(folder).is_dir() {
+            for path in self.entries(folder)?.iter().map(|name| format!("{folder}/{name}")) {
+                if path.ends_with(".rs") {
+                    files.insert(path.clone(), self.read(&path)?);
+                } else {
+                    files.extend(self.sources(&path)?);
+                }
+            }
+        }
+        Ok(files)
+    }
+
+    fn entries(&self, folder: &str) -> Result<Vec<String>> {
+        let folder = self.root.join(folder);
+        let entries = fs::read_dir(&folder).map_err(Error::at(&folder))?.flatten();
+        let mut names: Vec<String> =
+            entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+        names.sort();
+        Ok(names)
+    }
+}

@@ -1,0 +1,212 @@
+//! Where submissions are built and judged: a fresh project of the lab, in which only `src/solution.rs` changes.
+use std::{
+    env,
+    ffi::OsString,
+    fs::{self, File},
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use serde_json::Value as Json;
+
+use crate::{
+    Bodies, Error, Grade, Limits, Part, Project, Result, Scored, Story, Submission,
+    limits::{self, Ended},
+    manifests::digest,
+    project::SOLUTION,
+};
+
+/// How submissions are graded.
+#[derive(Clone, Debug)]
+pub struct DeskOptions {
+    /// Has a project for each lab, and one target folder for all of them.
+    pub folder: PathBuf,
+    /// With a secret, each part is judged a second time, with seeds that are derived from it.
+    pub secret: Option<String>,
+    /// Threads of a sweep; `None`: one per core.
+    pub jobs: Option<u16>,
+    pub release: bool,
+    /// For each part.
+    pub limits: Limits,
+}
+
+impl DeskOptions {
+    /// The usual limits, and no secret.
+    pub fn new(folder: PathBuf) -> DeskOptions {
+        DeskOptions {
+            folder,
+            secret: None,
+            jobs: None,
+            release: false,
+            limits: Limits { seconds: 60, memory_mib: 2048 },
+        }
+    }
+}
+
+/// The limits of the compiler. A solution takes it a few seconds.
+const OF_A_BUILD: Limits = Limits { seconds: 120, memory_mib: 4096 };
+
+/// A story or a compiler's message is cut after so many characters.
+const MOST_CHARACTERS: usize = 12_000;
+
+/// A lab that is built, and ready for submissions.
+#[derive(Debug)]
+pub struct Desk<'a> {
+    project: &'a Project,
+    options: DeskOptions,
+    /// What the compiler warns of in the project as a student gets it.
+    pub warnings: Vec<String>,
+    /// Another grader at the same desk waits for this lock.
+    _lock: File,
+}
+
+/// What Cargo made of the project.
+struct Built {
+    program: Option<PathBuf>,
+    errors: Vec<String>,
+    warnings: Vec<String>,
+    ended: Ended,
+}
+
+impl<'a> Desk<'a> {
+    /// Builds the lab without a submission, so that a fault of the machine never becomes a student's zero.
+    ///
+    /// # Errors
+    /// The folder cannot be written, or the lab does not build.
+    pub fn open(project: &'a Project, options: &DeskOptions) -> Result<Desk<'a>> {
+        let (name, folder) = (&project.lab.name, &options.folder);
+        let folder =
+            fs::create_dir_all(folder).and_then(|()| folder.canonicalize()).map_err(Error::at(folder))?;
+        let path = folder.join(format!("{name}.lock"));
+        let lock =
+            File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
+        let options = DeskOptions { folder, ..options.clone() };
+        let mut desk = Desk { project, options, warnings: Vec::new(), _lock: lock };
+        project.write(&desk.folder())?;
+        let built = desk.build(&project.solution(Bodies::Todo)?, Command::new(cargo()))?;
+        if built.program.is_none() {
+            return Err(Error::Build {
+                lab: name.clone(),
+                told: built.errors.concat() + &built.ended.stderr,
+            });
+        }
+        desk.warnings = built.warnings;
+        Ok(desk)
+    }
+
+    /// Grades a submission.
+    ///
+    /// # Errors
+    /// A file of the desk cannot be written, or a program cannot be started. Nothing that a submission does is an error.
+    pub fn grade(&self, submission: &Submission) -> Result<Grade> {
+        let lab = &self.project.lab;
+        let program = match &submission.solution {
+            Ok(solution) => self.program(solution)?,
+            Err(why) => Err(why.clone()),
+        };
+        let mut parts: Vec<Scored> = Vec::new();
+        for part in &lab.parts {
+            let lost =
+                parts.iter().find(|earlier| earlier.story.is_some() && part.needs.contains(&earlier.name));
+            let (judged, story) = match (&program, lost) {
+                (Err(_), _) => (false, Some("not judged: the solution was not built".to_owned().into())),
+                (_, Some(lost)) => (false, Some(format!("not judged: it needs {}", lost.name).into())),
+                (Ok(program), None) => (true, self.judge(program, part)?),
+            };
+            let points = if story.is_none() { part.points } else { 0 };
+            parts.push(Scored { name: part.name.clone(), points, of: part.points, judged, story });
+        }
+        Ok(Grade {
+            submission: submission.name.clone(),
+            lab: lab.name.clone(),
+            points: parts.iter().map(|part| part.points).sum(),
+            of: lab.points(),
+            problem: program.err(),
+            notes: submission.notes.clone(),
+            parts,
+        })
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.options.folder.join(&self.project.lab.name)
+    }
+
+    /// The program that judges this solution, or why there is none.
+    fn program(&self, solution: &str) -> Result<std::result::Result<PathBuf, String>> {
+        let mut command = OF_A_BUILD.command(cargo());
+        command.arg("--offline");
+        let Built { program, errors, ended, .. } = self.build(solution, command)?;
+        Ok(program.ok_or_else(|| match errors.is_empty() {
+            true => format!("the compiler gave up: {}", OF_A_BUILD.why(&ended)),
+            false => self.shown(&format!("it does not compile:\n{}", errors[..errors.len().min(3)].concat())),
+        }))
+    }
+
+    fn build(&self, solution: &str, mut cargo: Command) -> Result<Built> {
+        let path = self.folder().join(SOLUTION);
+        fs::write(&path, solution).map_err(Error::at(&path))?;
+        cargo.args([
+            "test",
+            "--no-run",
+            "--quiet",
+            "--test",
+            "lab",
+            "--message-format",
+            "json",
+            "--target-dir",
+        ]);
+        cargo.arg(self.options.folder.join("target")).args(self.options.release.then_some("--release"));
+        cargo.current_dir(self.folder()).env_remove(SECRET);
+        cargo.env("SYNOD_SUBMISSION", digest(solution).to_string());
+        let ended = limits::run(&mut cargo, "")?;
+        let messages: Vec<Json> =
+            ended.stdout.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+        let said = |level: &str| -> Vec<String> {
+            let of_level = messages.iter().map(|it| &it["message"]).filter(|it| it["level"] == level);
+            of_level.filter_map(|it| Some(it["rendered"].as_str()?.to_owned())).collect()
+        };
+        let program =
+            messages.iter().find_map(|it| it["executable"].as_str()).filter(|_| ended.status.success());
+        Ok(Built {
+            program: program.map(PathBuf::from),
+            errors: said("error"),
+            warnings: said("warning"),
+            ended,
+        })
+    }
+
+    /// Judges a part with the public seeds and then with the secret ones, each time in a process of its own.
+    fn judge(&self, program: &Path, part: &Part) -> Result<Option<Story>> {
+        let DeskOptions { secret, jobs, limits, .. } = &self.options;
+        // The halved digest leaves room for the seeds that follow it.
+        let secret = secret.iter().map(|secret| digest(secret) >> 1);
+        for first_seed in [0].into_iter().chain(secret) {
+            let mut command = limits.command(program);
+            command.args(["--grade", &part.name]).current_dir(self.folder()).env_clear();
+            let jobs = jobs.map_or("all".to_owned(), |jobs| jobs.to_string());
+            let ended = limits::run(&mut command, &format!("{first_seed} {jobs}\n"))?;
+            match serde_json::from_str::<Option<Story>>(&ended.stdout).ok().filter(|_| ended.status.success())
+            {
+                Some(None) => {}
+                Some(Some(story)) => return Ok(Some(Story { text: self.shown(&story.text), ..story })),
+                None => return Ok(Some(limits.why(&ended).into())),
+            }
+        }
+        Ok(None)
+    }
+
+    /// Makes text that a submission had a hand in fit to be shown: short, without control characters, and without paths of this machine.
+    fn shown(&self, text: &str) -> String {
+        let without = |text: &str, folder: &Path| text.replace(&folder.join("").display().to_string(), "");
+        let text = without(&without(text, &self.folder()), self.project.checkout.root());
+        text.trim_end().chars().filter(|c| *c == '\n' || !c.is_control()).take(MOST_CHARACTERS).collect()
+    }
+}
+
+/// The variable of the environment that can hold the secret.
+pub(crate) const SECRET: &str = "SYNOD_SECRET";
+
+/// The Cargo that started this program, if one did.
+pub(crate) fn cargo() -> OsString {
+    env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
+}

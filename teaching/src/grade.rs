@@ -1,0 +1,51 @@
+//! The points of a submission, and a story for each part that it lost. `--format json` prints these types.
+use serde::{Deserialize, Serialize};
+
+/// What a submission got. It has no time and no path of the grader, so equal submissions get equal bytes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Grade {
+    pub submission: String,
+    pub lab: String,
+    pub points: u32,
+    pub of: u32,
+    /// Why no part was judged: the solution is missing, is refused, or does not compile.
+    pub problem: Option<String>,
+    /// What was odd about the folder, and cost no points.
+    pub notes: Vec<String>,
+    pub parts: Vec<Scored>,
+}
+
+/// What a submission got for one part.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Scored {
+    pub name: String,
+    pub points: u32,
+    pub of: u32,
+    /// `false` if the submission has a problem, or a part that this one needs was lost.
+    pub judged: bool,
+    /// Why the points were lost.
+    pub story: Option<Story>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Story {
+    pub text: String,
+    /// How many rows its diagram shows, or how many lines it has if there is no diagram.
+    pub steps: usize,
+}
+
+impl From<String> for Story {
+    fn from(text: String) -> Story {
+        Story { steps: text.lines().count(), text }
+    }
+}
+
+impl Grade {
+    /// The parts that were judged and lost.
+    pub fn failed(&self) -> impl Iterator<Item = (&str, &Story)> {
+        self.parts
+            .iter()
+            .filter(|part| part.judged)
+            .filter_map(|part| Some((&*part.name, part.story.as_ref()?)))
+    }
+}

@@ -1,0 +1,178 @@
+//! What `courses/NAME/lab.toml` says. `courses/README.md` explains each key.
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use crate::{Error, Result};
+
+/// A lab. Its paths begin at the root of the checkout.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Lab {
+    /// The name of its folder.
+    #[serde(skip)]
+    pub name: String,
+    pub title: String,
+    /// Its place in the list of labs.
+    pub order: u32,
+    /// An estimate of a student's time.
+    pub takes: String,
+    #[serde(default)]
+    pub(crate) crates: Vec<String>,
+    #[serde(default)]
+    pub(crate) uses: Vec<String>,
+    #[serde(default)]
+    pub(crate) imports: Vec<String>,
+    #[serde(default)]
+    pub(crate) borrows: Vec<String>,
+    #[serde(default)]
+    pub(crate) types: BTreeMap<String, String>,
+    #[serde(rename = "write")]
+    pub(crate) writes: Vec<Write>,
+    #[serde(default, rename = "replace")]
+    pub(crate) replaces: Vec<Replace>,
+    #[serde(default, rename = "edit")]
+    pub(crate) edits: Vec<Edit>,
+    pub(crate) plant: Option<Plant>,
+    #[serde(rename = "part")]
+    pub parts: Vec<Part>,
+    #[serde(default, rename = "mistake")]
+    pub mistakes: Vec<Mistake>,
+}
+
+/// A function that the student writes.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Write {
+    pub(crate) file: String,
+    pub(crate) function: String,
+    pub(crate) of: Option<String>,
+    name: Option<String>,
+    pub(crate) receiver: Option<String>,
+    pub(crate) task: String,
+    #[serde(default)]
+    pub(crate) fixed: BTreeMap<String, String>,
+    pub(crate) around: Option<String>,
+}
+
+impl Write {
+    /// Its name in the student's file.
+    pub(crate) fn name(&self) -> &str {
+        self.name.as_ref().unwrap_or(&self.function)
+    }
+}
+
+/// A given function with another body than in the reference.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Replace {
+    pub(crate) file: String,
+    pub(crate) function: String,
+    pub(crate) of: Option<String>,
+    pub(crate) by: String,
+}
+
+/// A piece of the reference that is replaced. The files of `mutants/` have edits of the same shape.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Edit {
+    pub(crate) file: String,
+    pub(crate) replace: String,
+    pub(crate) by: String,
+}
+
+/// Bugs of a file in `mutants/` that the judge can turn on.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Plant {
+    pub(crate) file: String,
+    pub(crate) bugs: Vec<String>,
+}
+
+/// Something that holds or does not, for all of its points or none.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Part {
+    /// The name of its function in `judge.rs`.
+    pub name: String,
+    pub points: u32,
+    /// What must hold, with its limits, for the handout.
+    pub holds: String,
+    /// The earlier parts that must hold for this one to be judged. The first part is always among them.
+    #[serde(default)]
+    pub needs: Vec<String>,
+    /// A question, a pointer, and nearly the answer.
+    pub hints: [String; 3],
+}
+
+/// A typical mistake: an edit of the reference's bodies, and the parts that it must lose.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Mistake {
+    pub name: String,
+    pub(crate) replace: String,
+    pub(crate) by: String,
+    /// All parts that are judged and fail. Those that need them are lost too.
+    pub loses: Vec<String>,
+}
+
+impl Lab {
+    /// Reads the text of a `lab.toml`.
+    ///
+    /// # Errors
+    /// Says which line or which name makes no sense.
+    pub fn parse(name: &str, text: &str) -> Result<Lab> {
+        let unreadable = |error: toml::de::Error| Error::Lab { lab: name.to_owned(), why: error.to_string() };
+        let mut lab = Lab { name: name.to_owned(), ..toml::from_str(text).map_err(unreadable)? };
+        let [first, others @ ..] = &mut lab.parts[..] else { return Err(lab.wrong("there is no [[part]]")) };
+        // Code that does nothing breaks no invariant. It must not get the points for keeping them.
+        for part in others.iter_mut().filter(|part| !part.needs.contains(&first.name)) {
+            part.needs.insert(0, first.name.clone());
+        }
+        lab.flaw().map_or(Ok(()), |why| Err(lab.wrong(why)))?;
+        Ok(lab)
+    }
+
+    /// The points of all parts together.
+    pub fn points(&self) -> u32 {
+        self.parts.iter().map(|part| part.points).sum()
+    }
+
+    pub(crate) fn wrong(&self, why: impl Into<String>) -> Error {
+        Error::Lab { lab: self.name.clone(), why: why.into() }
+    }
+
+    fn flaw(&self) -> Option<String> {
+        let is_name = |name: &str, between: char| {
+            name.starts_with(|c: char| c.is_ascii_lowercase())
+                && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == between)
+        };
+        if !is_name(&self.name, '-') {
+            return Some(
+                "name the folder as a crate: a small letter, then letters, digits and hyphens".into(),
+            );
+        }
+        let is_among = |parts: &[Part], name: &String| parts.iter().any(|part| part.name == *name);
+        for (place, Part { name, needs, points, .. }) in self.parts.iter().enumerate() {
+            let earlier = &self.parts[..place];
+            if !is_name(name, '_') || is_among(earlier, name) {
+                return Some(format!("the part {name:?} needs a name of its own, as a function has"));
+            }
+            if !(1..=1000).contains(points) {
+                return Some(format!("give the part {name} from 1 to 1000 points"));
+            }
+            if let Some(needed) = needs.iter().find(|needed| !is_among(earlier, needed)) {
+                return Some(format!("the part {name} needs {needed}, which is no part before it"));
+            }
+        }
+        for Mistake { name, loses, .. } in &self.mistakes {
+            if loses.is_empty() || !loses.iter().all(|lost| is_among(&self.parts, lost)) {
+                return Some(format!("`loses` of the mistake {name:?} must list parts of this lab"));
+            }
+        }
+        let mut names = self.writes.iter().map(Write::name).enumerate();
+        let (_, twice) =
+            names.find(|(place, name)| self.writes[..*place].iter().any(|it| it.name() == *name))?;
+        Some(format!("two functions are called {twice}: give one of them another `name`"))
+    }
+}

@@ -1,0 +1,40 @@
+//! Cuts course labs out of Synod's algorithms, and grades them: the verb `synod lab`.
+//!
+//! A [`Lab`] is a folder of `courses/` in a [`Checkout`]. [`Project`] cuts it: it copies the crates that the lab names, replaces the
+//! bodies of the student's functions by calls through a pointer, and writes those functions to `src/solution.rs`. A [`Desk`] builds a
+//! [`Submission`] in a fresh project and gives it a [`Grade`]. [`check()`] holds a lab to its own solution and mistakes.
+//!
+//! This crate reads source text and starts Cargo. It links no algorithm and no simulator, so it builds in seconds.
+mod error;
+pub use error::{Error, Result};
+
+mod lab;
+pub use lab::{Lab, Mistake, Part};
+mod checkout;
+pub use checkout::Checkout;
+
+mod source;
+mod cut;
+pub use cut::Bodies;
+mod open;
+mod plant;
+mod manifests;
+mod handout;
+mod project;
+pub use project::Project;
+
+mod submission;
+pub use submission::Submission;
+mod limits;
+pub use limits::Limits;
+mod desk;
+pub use desk::{Desk, DeskOptions};
+mod grade;
+pub use grade::{Grade, Scored, Story};
+mod formats;
+pub use formats::Format;
+mod check;
+pub use check::check;
+
+mod verbs;
+pub use verbs::LabArgs;

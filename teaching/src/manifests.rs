@@ -1,0 +1,191 @@
+//! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
+use std::{collections::BTreeMap, path::Path};
+
+use toml::{Table, Value};
+
+use crate::{Checkout, Lab, Result, checkout::Files};
+
+/// A crate that the project has a copy of.
+#[derive(Clone, Debug)]
+pub(crate) struct Given {
+    /// The name by which other crates depend on it: `synod-raft`.
+    pub(crate) name: String,
+    /// The folder of its `lib.rs` in the checkout.
+    pub(crate) sources: String,
+    /// Its folder in the project.
+    pub(crate) folder: String,
+    dependencies: Table,
+}
+
+impl Given {
+    /// The crates that the lab names, and then the lab's own if it has one.
+    pub(crate) fn all(checkout: &Checkout, lab: &Lab) -> Result<Vec<Given>> {
+        let mut all = Vec::new();
+        for folder in &lab.crates {
+            let mut manifest = table(checkout, lab, &format!("{folder}/Cargo.toml"))?;
+            let Some(Value::Table(dependencies)) = manifest.remove("dependencies") else {
+                return Err(lab.wrong(format!("`crates` names {folder}, which has no [dependencies]")));
+            };
+            let short = folder.replace('/', "-");
+            let (name, sources) = (format!("synod-{short}"), format!("{folder}/src"));
+            all.push(Given { name, sources, folder: format!("given/{short}"), dependencies });
+        }
+        let sources = format!("courses/{}/reference", lab.name);
+        if checkout.root().join(&sources).is_dir() {
+            let dependencies = of_the_workspace(common(lab, &all).chain(["serde"]));
+            all.push(Given {
+                name: lab.name.clone(),
+                sources,
+                folder: format!("given/{}", lab.name),
+                dependencies,
+            });
+        }
+        Ok(all)
+    }
+
+    /// Its name in code.
+    pub(crate) fn library(&self) -> String {
+        self.name.replace('-', "_")
+    }
+
+    /// Its package has another name than the original, which the judge may depend on too.
+    fn package(&self) -> String {
+        self.folder.replace('/', "-")
+    }
+}
+
+/// What the student's code, the lab's own crate and the judge can all use.
+fn common<'a>(lab: &'a Lab, given: &'a [Given]) -> impl Iterator<Item = &'a str> {
+    given
+        .iter()
+        .map(|it| it.name.as_str())
+        .chain(lab.uses.iter().map(String::as_str))
+        .chain(["synod-protocol"])
+}
+
+const OF_THE_JUDGE: [&str; 7] = [
+    "synod-teaching-judge",
+    "synod-lab",
+    "synod-simulator",
+    "synod-model-check",
+    "synod-linearizability",
+    "serde",
+    "serde_json",
+];
+
+/// What a sweep spends its time in, beside the project's own crates. To optimise all crates would take half as long again.
+const HOT: [&str; 6] = [
+    "synod-kv",
+    "synod-linearizability-core",
+    "synod-model-check",
+    "synod-protocol",
+    "synod-simulator",
+    "synod-teaching-pointer",
+];
+
+/// Writes the manifests of a project in `folder`.
+pub(crate) fn manifests(checkout: &Checkout, lab: &Lab, given: &[Given], folder: &Path) -> Result<Files> {
+    let root = table(checkout, lab, "Cargo.toml")?;
+    let workspace = root.get("workspace").and_then(|it| it.get("dependencies")?.as_table());
+    let workspace = workspace.ok_or_else(|| lab.wrong("the checkout has no [workspace.dependencies]"))?;
+    let lines = |dependencies: &Table, up: &str| -> Result<String> {
+        let line = |(name, own): (&String, &Value)| {
+            let value = match given.iter().find(|it| it.name == *name) {
+                Some(it) => format!("{{ path = \"{up}{}\", package = \"{}\" }}", it.folder, it.package()),
+                None => resolved(checkout, own, workspace.get(name))
+                    .ok_or_else(|| lab.wrong(format!("{name} is not among the [workspace.dependencies]")))?,
+            };
+            Ok(format!("{name} = {value}\n"))
+        };
+        dependencies.iter().map(line).collect()
+    };
+    // Projects that share a target folder would share the builds of packages with equal names and versions, and Cargo could take the
+    // solution of one for that of another.
+    let version = format!("0.1.0+{:016x}", digest(&folder.to_string_lossy()));
+    let package = |name: &str| {
+        format!(
+            "[package]\nname = \"{name}\"\nversion = \"{version}\"\nedition = \"2024\"\npublish = false\n"
+        )
+    };
+    let mut files = Files::new();
+    for it in given {
+        let mut dependencies = it.dependencies.clone();
+        dependencies.extend(of_the_workspace(["synod-teaching-pointer"]));
+        let (package, dependencies) = (package(&it.package()), lines(&dependencies, "../../")?);
+        let lints = "# What only the student's functions use looks unused here.\n[lints.rust]\nwarnings = \"allow\"\n";
+        files.insert(
+            format!("{}/Cargo.toml", it.folder),
+            format!("{package}\n[dependencies]\n{dependencies}\n{lints}"),
+        );
+    }
+    let of_the_judge = lines(&of_the_workspace(common(lab, given).chain(OF_THE_JUDGE)), "../../")?;
+    files.insert(
+        "given/judge/Cargo.toml".into(),
+        format!("{}\n[dependencies]\n{of_the_judge}", package("judge")),
+    );
+    let hot =
+        HOT.map(String::from).into_iter().chain(given.iter().map(Given::package)).chain(["judge".into()]);
+    let manifest = include_str!("../template/manifest.toml")
+        .replace("[package]\n", &package(&format!("my-{}", lab.name)))
+        .replace("LAB", &lab.name)
+        .replace("HOT\n", &hot.map(|name| format!("{name}.opt-level = 1\n")).collect::<String>())
+        .replace("DEPENDENCIES\n", &lines(&of_the_workspace(common(lab, given)), "")?)
+        .replace("HARNESS\n", &lines(&of_the_workspace(["synod-teaching-judge"]), "")?);
+    files.insert("Cargo.toml".into(), manifest);
+    let manifest = quoted(&checkout.root().join("Cargo.toml").to_string_lossy());
+    files.insert(
+        ".cargo/config.toml".into(),
+        include_str!("../template/config.toml").replace("MANIFEST", &manifest),
+    );
+    Ok(files)
+}
+
+/// The lab that the manifest of a project names.
+pub(crate) fn lab_of(manifest: &str) -> Option<String> {
+    let manifest: Table = manifest.parse().ok()?;
+    Some(manifest.get("package")?.get("metadata")?.get("synod")?.get("lab")?.as_str()?.to_owned())
+}
+
+fn table(checkout: &Checkout, lab: &Lab, path: &str) -> Result<Table> {
+    checkout.read(path)?.parse().map_err(|error| lab.wrong(format!("{path}: {error}")))
+}
+
+fn of_the_workspace<'a>(names: impl IntoIterator<Item = &'a str>) -> Table {
+    let inherited = || Value::Table(Table::from_iter([("workspace".to_owned(), Value::Boolean(true))]));
+    names.into_iter().map(|name| (name.to_owned(), inherited())).collect()
+}
+
+/// A dependency as a crate outside of the workspace has to write it.
+fn resolved(checkout: &Checkout, own: &Value, of_the_workspace: Option<&Value>) -> Option<String> {
+    let keys = |value: &Value| -> BTreeMap<String, Value> {
+        match value {
+            Value::Table(table) => table.clone().into_iter().collect(),
+            version => [("version".to_owned(), version.clone())].into(),
+        }
+    };
+    let mut all = keys(own);
+    if all.remove("workspace").is_some() {
+        for (key, value) in keys(of_the_workspace?) {
+            match (all.get_mut(&key), value) {
+                (Some(Value::Array(features)), Value::Array(more)) => features.extend(more),
+                (_, value) => drop(all.insert(key, value)),
+            }
+        }
+    }
+    if let Some(Value::String(path)) = all.get_mut("path") {
+        *path = checkout.root().join(&*path).to_string_lossy().into_owned();
+    }
+    // JSON and TOML write strings, booleans and lists of them alike.
+    let pair = |(key, value)| Some(format!("{key} = {}", serde_json::to_string(&value).ok()?));
+    Some(format!("{{ {} }}", all.into_iter().map(pair).collect::<Option<Vec<_>>>()?.join(", ")))
+}
+
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
+}
+
+/// FNV-1a. The standard library's hash may change with its version, and seeds are derived from this one.
+pub(crate) fn digest(text: &str) -> u64 {
+    text.bytes()
+        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
+}

@@ -1,0 +1,217 @@
+//! A student's project: the given crates, the judge, and the file with the student's functions.
+use std::{collections::BTreeSet, fs, path::Path};
+
+use crate::{
+    Bodies, Checkout, Error, Lab, Result,
+    checkout::Files,
+    cut::Cut,
+    handout,
+    manifests::{Given, manifests},
+    open::opened,
+    plant::plant,
+    source::{self, as_body, edited, spliced},
+};
+
+/// The one file that a student writes and hands in.
+pub(crate) const SOLUTION: &str = "src/solution.rs";
+
+/// A lab that was cut out of the reference.
+#[derive(Clone, Debug)]
+pub struct Project {
+    pub lab: Lab,
+    pub(crate) checkout: Checkout,
+    given: Vec<Given>,
+    cuts: Vec<Cut>,
+    /// The `use` lines of the student's file.
+    imports: String,
+    /// All Rust files but the student's.
+    sources: Files,
+}
+
+impl Project {
+    /// Cuts a lab.
+    ///
+    /// # Errors
+    /// Something that the lab names is not in the reference any more. The error has its name.
+    pub fn cut(checkout: &Checkout, lab: &Lab) -> Result<Project> {
+        let given = Given::all(checkout, lab)?;
+        let Some(first) = given.first() else {
+            return Err(lab.wrong("there is nothing to cut: name `crates`, or add reference/lib.rs"));
+        };
+        let mut reference = Files::new();
+        for it in &given {
+            reference.extend(checkout.sources(&it.sources)?);
+        }
+        if let Some(bugs) = &lab.plant {
+            plant(&mut reference, bugs, &checkout.read(&bugs.file)?).map_err(|why| lab.wrong(why))?;
+        }
+        let (cuts, imports) = cut(lab, &given, &mut reference)?;
+        let mut sources = judge(checkout, lab)?;
+        for it in &given {
+            for (file, text) in &reference {
+                let Some(path) = file.strip_prefix(&format!("{}/", it.sources)) else { continue };
+                let mut text = opened(text, &lab.types).map_err(|why| lab.wrong(format!("{file}: {why}")))?;
+                if path == "lib.rs" && it.name == first.name {
+                    text += "\n/// The `println!` of `src/solution.rs`.\npub use ::synod_teaching_pointer::print;\n";
+                }
+                sources.insert(format!("{}/src/{path}", it.folder), text);
+            }
+        }
+        let library = include_str!("../template/lib.rs.in")
+            .replace("LIBRARY", &first.library())
+            .replace("IMPORTS", &imports)
+            .replace(
+                "POINTERS",
+                &cuts.iter().map(|cut| format!("    {},\n", cut.pointer())).collect::<String>(),
+            );
+        sources.insert("src/lib.rs".into(), library);
+        sources.insert("tests/lab.rs".into(), test(lab));
+        Ok(Project { lab: lab.clone(), checkout: checkout.clone(), given, cuts, imports, sources })
+    }
+
+    /// The text of the student's file.
+    ///
+    /// # Errors
+    /// What a mistake replaces does not stand in the reference's bodies exactly once.
+    pub fn solution(&self, bodies: Bodies<'_>) -> Result<String> {
+        if let Bodies::Mistaken(mistake) = bodies {
+            let all: String = self.cuts.iter().map(|cut| cut.body.as_str()).collect();
+            let wrong = |why| {
+                self.lab.wrong(format!("the mistake {:?} edits the cut bodies, and {why}", mistake.name))
+            };
+            edited(&all, &mistake.replace, &mistake.by).map_err(wrong)?;
+        }
+        let mut text = format!("//! {}. README.md says what to do.\n{}", self.lab.title, self.imports);
+        for cut in &self.cuts {
+            text += &format!("\n{}", cut.written(bodies).map_err(|why| self.lab.wrong(why))?);
+        }
+        Ok(text)
+    }
+
+    /// How many lines of code our solution has.
+    ///
+    /// # Errors
+    /// A body cannot be parsed.
+    pub fn lines(&self) -> Result<usize> {
+        self.cuts.iter().map(|cut| cut.lines().map_err(|why| self.lab.wrong(why))).sum()
+    }
+
+    /// All Rust files but the student's, by their paths in the project.
+    pub fn sources(&self) -> &Files {
+        &self.sources
+    }
+
+    /// Writes the project as a student gets it. Files that are as they should be are left alone, so that Cargo does not build them again.
+    ///
+    /// # Errors
+    /// A file cannot be read or written.
+    pub fn write(&self, folder: &Path) -> Result {
+        fs::create_dir_all(folder).map_err(Error::at(folder))?;
+        let folder = folder.canonicalize().map_err(Error::at(folder))?;
+        let mut files = manifests(&self.checkout, &self.lab, &self.given, &folder)?;
+        files.extend(self.sources.clone());
+        let handout = self.checkout.read(&format!("courses/{}/handout.md", self.lab.name))?;
+        files.insert("README.md".into(), handout::readme(&self.lab, &handout, self.lines()?));
+        files.insert(SOLUTION.into(), self.solution(Bodies::Todo)?);
+        files.insert(".gitignore".into(), "/target\n/synod-failures\n".into());
+        // With the checkout's compiler and versions of crates, a project builds as the grader's does.
+        for same in ["Cargo.lock", "rust-toolchain.toml"] {
+            files.insert(same.into(), self.checkout.read(same)?);
+        }
+        for (path, text) in files {
+            let path = folder.join(path);
+            if !fs::read_to_string(&path).is_ok_and(|present| present == text) {
+                let written = fs::create_dir_all(path.parent().unwrap_or(&folder))
+                    .and_then(|()| fs::write(&path, text));
+                written.map_err(Error::at(&path))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Changes the reference as the lab says, and cuts the student's functions out. Returns them, and the imports that they need.
+fn cut(lab: &Lab, given: &[Given], reference: &mut Files) -> Result<(Vec<Cut>, String)> {
+    let mut change =
+        |file: &str, how: &mut dyn FnMut(&mut String, &Given) -> std::result::Result<(), String>| {
+            let owner = given.iter().find(|it| file.starts_with(&format!("{}/", it.sources)));
+            let (Some(text), Some(owner)) = (reference.get_mut(file), owner) else {
+                return Err(
+                    lab.wrong(format!("{file} is no source file of `crates` or of the lab's reference/"))
+                );
+            };
+            how(text, owner).map_err(|why| lab.wrong(format!("{file}: {why}")))
+        };
+    for edit in &lab.edits {
+        change(&edit.file, &mut |text, _| edited(text, &edit.replace, &edit.by).map(|new| *text = new))?;
+    }
+    for replace in &lab.replaces {
+        change(&replace.file, &mut |text, _| {
+            let function = source::find(text, &replace.function, replace.of.as_deref())?;
+            // The doc comment describes the body that is gone.
+            let body = (function.body, as_body(&replace.by, function.indent));
+            let line_end =
+                if function.doc.is_empty() { format!("\n{}", function.indent) } else { String::new() };
+            let doc =
+                (function.doc, format!("// This is simpler in the lab than in the reference.{line_end}"));
+            *text = spliced(text, vec![doc, body]);
+            Ok(())
+        })?;
+    }
+    let mut cuts = Vec::new();
+    let mut imports: BTreeSet<String> = lab.imports.iter().cloned().collect();
+    for write in &lab.writes {
+        change(&write.file, &mut |text, owner| {
+            cuts.push(Cut::out_of(text, write, cuts.len(), &owner.library(), &lab.types)?);
+            let module = write.file[owner.sources.len()..].trim_end_matches(".rs");
+            let module = module.trim_end_matches("/lib").trim_end_matches("/mod").replace('/', "::");
+            imports.insert(format!("{}{module}::*", owner.library()));
+            Ok(())
+        })?;
+    }
+    Ok((cuts, imports.iter().map(|path| format!("use {path};\n")).collect()))
+}
+
+/// The sources of the judge: the Rust files in the lab's folder, and those that it borrows.
+fn judge(checkout: &Checkout, lab: &Lab) -> Result<Files> {
+    let folder = format!("courses/{}", lab.name);
+    let mut own = checkout.sources(&folder)?;
+    own.retain(|path, _| !path.starts_with(&format!("{folder}/reference/")));
+    let root = own
+        .remove(&format!("{folder}/judge.rs"))
+        .ok_or_else(|| lab.wrong("there is no judge.rs beside it"))?;
+    if let Some(part) = lab.parts.iter().find(|part| source::find(&root, &part.name, None).is_err()) {
+        source::parse(&root).map_err(|why| lab.wrong(format!("judge.rs: {why}")))?;
+        return Err(
+            lab.wrong(format!("judge.rs needs one function `{}`, for the part of that name", part.name))
+        );
+    }
+    let mut files = Files::from([("given/judge/src/lib.rs".to_owned(), root)]);
+    files.extend(
+        own.into_iter().map(|(path, text)| (format!("given/judge/src{}", &path[folder.len()..]), text)),
+    );
+    for path in &lab.borrows {
+        let text = checkout.read(path).map_err(|error| lab.wrong(format!("`borrows`: {error}")))?;
+        files.insert(format!("given/judge/src/{}", path.rsplit('/').next().unwrap_or(path)), text);
+    }
+    Ok(files)
+}
+
+fn test(lab: &Lab) -> String {
+    let parts = lab.parts.iter().map(|crate::Part { name, points, needs, .. }| {
+        format!("    Part {{ name: {name:?}, points: {points}, needs: &{needs:?}, judge: judge::{name} }},\n")
+    });
+    format!(
+        "//! The parts of the lab. `given/judge/src/lib.rs` has a function for each. The grader uses its own copies of both files.
+use synod_teaching_judge::Part;
+
+const PARTS: &[Part] = &[
+{}];
+
+fn main() -> std::process::ExitCode {{
+    synod_teaching_judge::main(yours::FUNCTIONS, PARTS)
+}}
+",
+        parts.collect::<String>()
+    )
+}

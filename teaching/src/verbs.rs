@@ -1,0 +1,285 @@
+//! The command line of `synod lab`, and what each of its verbs prints.
+use std::{
+    env, fs,
+    io::{self, Write},
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use clap::{Args, Subcommand, value_parser};
+
+use crate::{
+    Checkout, Desk, DeskOptions, Error, Format, Lab, Limits, Project, Result, Submission, check,
+    desk::{SECRET, cargo},
+    project::SOLUTION,
+    submission::{self, admitted, claimed_lab},
+};
+
+/// The arguments of `synod lab`.
+#[derive(Debug, Args)]
+#[command(about = None, long_about = None)]
+pub struct LabArgs {
+    #[command(subcommand)]
+    verb: Verb,
+
+    /// Take the labs from this checkout of Synod [default: the one that this program was built from]
+    #[arg(long, value_name = "DIR", global = true)]
+    path: Option<PathBuf>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// List the labs, in the order of a course
+    List,
+    /// Write the project of a lab, with its handout as README.md
+    Start {
+        /// Which lab
+        name: String,
+        /// The folder, which is made or is empty [default: the name of the lab]
+        #[arg(value_name = "DIR")]
+        folder: Option<PathBuf>,
+    },
+    /// Judge all parts of your project, and add up the points
+    Status {
+        /// The project
+        #[arg(value_name = "DIR", default_value = ".")]
+        folder: PathBuf,
+    },
+    /// Give a hint for a part
+    Hint {
+        /// The part [default: the one that failed last, or else the first]
+        part: Option<String>,
+        /// 1 asks a question, 2 says where to look, 3 is nearly the answer
+        #[arg(long, value_name = "N", default_value_t = 1, value_parser = value_parser!(u8).range(1..=3))]
+        level: u8,
+        /// The lab [default: that of the project in this folder]
+        #[arg(long, value_name = "NAME")]
+        lab: Option<String>,
+    },
+    /// Grade submissions. This runs their code: docs/teaching.md says in what sandbox
+    Grade(GradeArgs),
+    /// Check labs: their solutions get all points, empty ones none, and typical mistakes lose what they should
+    Check {
+        /// Which labs [default: all]
+        names: Vec<String>,
+        /// Print every grade with its stories
+        #[arg(long, short)]
+        verbose: bool,
+        #[command(flatten)]
+        desk: DeskArgs,
+    },
+}
+
+#[derive(Debug, Args)]
+struct GradeArgs {
+    /// Folders that have src/solution.rs or solution.rs
+    #[arg(value_name = "DIR", required = true)]
+    folders: Vec<PathBuf>,
+    /// The lab [default: the one that most of the folders name]
+    #[arg(long, value_name = "NAME")]
+    lab: Option<String>,
+    /// How to print the grades
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+    #[command(flatten)]
+    desk: DeskArgs,
+}
+
+#[derive(Debug, Args)]
+struct DeskArgs {
+    /// Also judge with seeds that are derived from this text [default: the variable SYNOD_SECRET]
+    #[arg(long, value_name = "TEXT")]
+    secret: Option<String>,
+    /// Processor seconds for each part
+    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = value_parser!(u32).range(1..))]
+    time_limit: u32,
+    /// Memory for each part
+    #[arg(long, value_name = "MIB", default_value_t = 2048, value_parser = value_parser!(u32).range(64..))]
+    memory_limit: u32,
+    /// Threads; the points do not depend on them [default: one per core]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=256))]
+    jobs: Option<u16>,
+    /// Build with more optimisation; the points do not depend on it
+    #[arg(long)]
+    release: bool,
+    /// Where to build [default: target/labs in the checkout]
+    #[arg(long, value_name = "DIR")]
+    desk: Option<PathBuf>,
+}
+
+impl DeskArgs {
+    fn options(&self, checkout: &Checkout) -> Result<DeskOptions> {
+        let secret = self.secret.clone().or_else(|| env::var(SECRET).ok());
+        if secret.as_deref() == Some("") {
+            return Err(Error::Usage(format!(
+                "the secret is empty: give --secret or {SECRET} a text, or leave both out"
+            )));
+        }
+        Ok(DeskOptions {
+            folder: self.desk.clone().unwrap_or_else(|| checkout.root().join("target/labs")),
+            secret,
+            jobs: self.jobs,
+            release: self.release,
+            limits: Limits { seconds: self.time_limit, memory_mib: self.memory_limit },
+        })
+    }
+}
+
+impl LabArgs {
+    /// Carries the verb out. Returns `false` if points were lost, or a lab does not hold.
+    ///
+    /// # Errors
+    /// The arguments make no sense, a lab does not fit the reference, or the machine is in the way.
+    pub fn run(&self, out: &mut dyn Write) -> Result<bool> {
+        let checkout = &Checkout::open(self.path.as_deref())?;
+        let mut print = |text: &str| match out.write_all(text.as_bytes()) {
+            Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+                Err(Error::at("standard output")(error))
+            }
+            _ => Ok(()),
+        };
+        match &self.verb {
+            Verb::List => print(&list(checkout)?)?,
+            Verb::Start { name, folder } => {
+                print(&start(checkout, name, folder.as_deref().unwrap_or(Path::new(name)))?)?;
+            }
+            Verb::Status { folder } => return status(checkout, folder, &mut print),
+            Verb::Hint { part, level, lab } => print(&hint(checkout, lab.as_deref(), part.clone(), *level)?)?,
+            Verb::Grade(args) => return grade(checkout, args, &mut print),
+            Verb::Check { names, verbose, desk } => {
+                let named = names.iter().map(|name| checkout.lab(name)).collect();
+                let mut holds = true;
+                for lab in if names.is_empty() { checkout.labs() } else { named }? {
+                    holds &= check(
+                        &Project::cut(checkout, &lab)?,
+                        &desk.options(checkout)?,
+                        *verbose,
+                        &mut print,
+                    )?;
+                }
+                return Ok(holds);
+            }
+        }
+        Ok(true)
+    }
+}
+
+fn list(checkout: &Checkout) -> Result<String> {
+    let row = |name: &str, takes: &str, lines: &str, title: &str| {
+        format!("{name:<20} {takes:<11} {lines:>5}  {title}\n")
+    };
+    let mut text = row("lab", "takes", "lines", "about");
+    for lab in checkout.labs()? {
+        text += &row(&lab.name, &lab.takes, &Project::cut(checkout, &lab)?.lines()?.to_string(), &lab.title);
+    }
+    Ok(text)
+}
+
+fn start(checkout: &Checkout, name: &str, folder: &Path) -> Result<String> {
+    let project = Project::cut(checkout, &checkout.lab(name)?)?;
+    let shown = folder.display();
+    if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none()) {
+        return Err(Error::Usage(format!(
+            "{shown} exists already, and nothing in it was changed; give another folder"
+        )));
+    }
+    project.write(folder)?;
+    Ok(format!(
+        "\
+{shown}: {}. The handout is README.md, and you write {SOLUTION}.
+
+Next:  cd {shown}
+       cargo test
+
+The first build takes a few minutes. Its first test fails, and says what to write.
+",
+        project.lab.title
+    ))
+}
+
+/// The lab of the project that has this folder in it, and the project's own folder.
+fn project_around(checkout: &Checkout, folder: &Path) -> Result<(Lab, PathBuf)> {
+    let whole = folder.canonicalize().unwrap_or_default();
+    match whole.ancestors().find_map(|folder| Some((claimed_lab(folder)?, folder))) {
+        Some((name, folder)) => Ok((checkout.lab(&name)?, folder.to_owned())),
+        None => Err(Error::Usage(format!(
+            "{} is no project of a lab: go to the folder that `lab start` made",
+            if folder == Path::new(".") { "this folder".into() } else { folder.display().to_string() }
+        ))),
+    }
+}
+
+/// Runs the project's own tests, which are built already.
+fn status(checkout: &Checkout, folder: &Path, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
+    let (lab, folder) = project_around(checkout, folder)?;
+    print(&format!("{}\n\n", lab.title))?;
+    if let Err(why) = submission::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
+        return print(&format!("{why}\n\n0 of {} points\n", lab.points())).map(|()| false);
+    }
+    let mut test = Command::new(cargo());
+    test.args(["test", "--quiet", "--test", "lab", "--", "--status"]).current_dir(&folder);
+    let ended = test.output().map_err(Error::at(cargo()))?;
+    // Without a verdict, the compiler has something to say.
+    print(&String::from_utf8_lossy(if ended.stdout.is_empty() { &ended.stderr } else { &ended.stdout }))?;
+    for note in Submission::read(&folder, &Project::cut(checkout, &lab)?).notes {
+        print(&format!("the grader will note: {note}\n"))?;
+    }
+    Ok(ended.status.success())
+}
+
+fn hint(checkout: &Checkout, lab: Option<&str>, part: Option<String>, level: u8) -> Result<String> {
+    let (lab, failed_last) = match lab {
+        Some(name) => (checkout.lab(name)?, None),
+        None => {
+            let (lab, folder) = project_around(checkout, Path::new("."))?;
+            (lab, fs::read_to_string(folder.join("synod-failures/last")).ok())
+        }
+    };
+    let name = part.or(failed_last).unwrap_or_else(|| lab.parts[0].name.clone());
+    let Some(part) = lab.parts.iter().find(|part| part.name == name) else {
+        let names: Vec<&str> = lab.parts.iter().map(|part| part.name.as_str()).collect();
+        return Err(Error::Usage(format!(
+            "{} has no part {name:?}; its parts are {}",
+            lab.name,
+            names.join(", ")
+        )));
+    };
+    let hints = (1..=level).zip(&part.hints).map(|(level, hint)| format!("{level}. {}\n", hint.trim()));
+    let more = if level < 3 { format!("\nMore: add --level {}\n", level + 1) } else { String::new() };
+    Ok(format!("{name} holds if {}.\n\n{}{more}", part.holds, hints.collect::<String>()))
+}
+
+fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
+    let GradeArgs { folders, lab, format, desk } = args;
+    if *format == Format::Gradescope && folders.len() > 1 {
+        return Err(Error::Usage("--format gradescope is for one submission; csv and json take many".into()));
+    }
+    if let Some(missing) = folders.iter().find(|folder| !folder.is_dir()) {
+        return Err(Error::Usage(format!(
+            "{} is no folder; name the folder of each submission",
+            missing.display()
+        )));
+    }
+    let claimed: Vec<String> = folders.iter().filter_map(|folder| claimed_lab(folder)).collect();
+    let of_most =
+        claimed.iter().find(|name| 2 * claimed.iter().filter(|other| other == name).count() > claimed.len());
+    let name = lab.as_ref().or(of_most);
+    let name = name
+        .ok_or_else(|| Error::Usage("these folders do not agree on a lab; say which: --lab NAME".into()))?;
+    let project = Project::cut(checkout, &checkout.lab(name)?)?;
+    let options = desk.options(checkout)?;
+    // Progress goes to stderr, and grading goes on if nobody reads it.
+    let _ = writeln!(
+        io::stderr(),
+        "building {name} in {}; the first time takes minutes",
+        options.folder.display()
+    );
+    let desk = Desk::open(&project, &options)?;
+    let mut grades = Vec::new();
+    for (folder, nth) in folders.iter().zip(1..) {
+        let _ = writeln!(io::stderr(), "[{nth}/{}] {}", folders.len(), folder.display());
+        grades.push(desk.grade(&Submission::read(folder, &project))?);
+    }
+    print(&format.write(&grades))?;
+    Ok(grades.iter().all(|grade| grade.points == grade.of))
+}

@@ -1,0 +1,79 @@
+//! Every lab of `courses/` still fits the reference. Nothing is built here: `cargo lab check` does that.
+use synod_teaching::{Bodies, Checkout, Lab, Project, Result};
+
+fn checkout() -> Checkout {
+    Checkout::open(None).expect("the tests run in a checkout")
+}
+
+fn projects() -> Vec<Project> {
+    let labs = checkout().labs().unwrap_or_else(|error| panic!("{error}"));
+    assert!(labs.iter().any(|lab| lab.name == "ping"));
+    labs.iter().map(|lab| Project::cut(&checkout(), lab).unwrap_or_else(|error| panic!("{error}"))).collect()
+}
+
+#[test]
+fn all_that_a_lab_names_is_in_the_reference() {
+    for project in projects() {
+        let Lab { name, mistakes, .. } = &project.lab;
+        let solved = project.solution(Bodies::Reference).unwrap_or_else(|error| panic!("{error}"));
+        assert!(mistakes.len() >= 3, "{name} needs three typical mistakes");
+        for mistake in mistakes {
+            let wrong = project.solution(Bodies::Mistaken(mistake)).unwrap_or_else(|error| panic!("{error}"));
+            assert_ne!(wrong, solved, "{name}: {:?} changes nothing", mistake.name);
+        }
+    }
+}
+
+#[test]
+fn every_handout_has_a_picture_its_goals_and_its_reading() {
+    for Lab { name, .. } in checkout().labs().expect("they can be read") {
+        let path = checkout().root().join("courses").join(&name).join("handout.md");
+        let handout = std::fs::read_to_string(path).unwrap_or_default();
+        for needed in ["\n```text", "\n## What you will learn", "\n## What to read"] {
+            assert!(handout.contains(needed), "courses/{name}/handout.md lacks {}", needed.trim());
+        }
+    }
+}
+
+#[test]
+fn a_project_has_neither_the_cut_bodies_nor_their_comments() {
+    let project = Project::cut(&checkout(), &checkout().lab("raft-election").unwrap()).unwrap();
+    let all =
+        project.sources().values().cloned().collect::<String>() + &project.solution(Bodies::Todo).unwrap();
+    let reference = std::fs::read_to_string(checkout().root().join("raft/src/election.rs")).unwrap();
+    for telling in ["votes.insert(voter)", "If votedFor is null or candidateId", "voted_for: Some(from)"] {
+        assert!(
+            reference.contains(telling),
+            "the reference no longer says {telling:?}: name another line here"
+        );
+        assert!(!all.contains(telling), "the project says {telling:?}");
+    }
+}
+
+/// Cuts `ping` with a change in its description.
+fn ping_with(old: &str, new: &str) -> Result<String> {
+    let text = std::fs::read_to_string(checkout().root().join("courses/ping/lab.toml")).unwrap();
+    assert!(text.contains(old), "{old}");
+    let lab = Lab::parse("ping", &text.replacen(old, new, 1))?;
+    Project::cut(&checkout(), &lab)?.solution(Bodies::Mistaken(&lab.mistakes[0]))
+}
+
+#[test]
+fn a_description_that_does_not_fit_is_refused_with_the_name() {
+    for (old, new, why) in [
+        ("\"on_pong\"", "\"on_pang\"", "courses/ping/reference/lib.rs: there is no function `on_pang`"),
+        ("\"on_pong\"", "\"on_ping\"", "two functions are called on_ping"),
+        ("reference/lib.rs", "reference/gone.rs", "reference/gone.rs is no source file"),
+        ("name = \"it_survives_faults\"", "name = \"it_lives\"", "judge.rs needs one function `it_lives`"),
+        (
+            "needs = [\"the_client_is_answered\"]",
+            "needs = [\"it_survives_faults\"]",
+            "which is no part before it",
+        ),
+        ("replace = \"missing.remove(&from);\"", "replace = \"gone\"", "this stands 0 times"),
+        ("points = 10", "pints = 10", "unknown field `pints`"),
+    ] {
+        let error = ping_with(old, new).expect_err(new).to_string();
+        assert!(error.starts_with("courses/ping/lab.toml: ") && error.contains(why), "{error}");
+    }
+}
