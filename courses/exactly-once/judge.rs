@@ -1,0 +1,217 @@
+//! The parts of the lab `exactly-once`.
+use exactly_once::{Buy, MOST_SESSIONS, Msg, Outcome, Peer, SERVER, Timeout};
+use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
+use synod_model_check::{Budget, Scope};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
+
+type Cluster<'a> = Script<'a, Peer>;
+
+pub fn a_call_buys_a_ticket(_: &Trial) -> Verdict {
+    script::<Tickets>(2, (), |cluster| {
+        buy(cluster, 1, 1)?;
+        buy(cluster, 2, 2)?;
+        buy(cluster, 1, 3)
+    })
+}
+
+pub fn at_least_once(_: &Trial) -> Verdict {
+    script::<Tickets>(2, (), |cluster| {
+        cluster.call(1, 2, Buy)?;
+        for _ in 0..2 {
+            cluster.lose(2, 1, "Request")?;
+            cluster.fire(2, Timeout)?;
+        }
+        cluster.settle()?;
+        has(cluster, 1, 1)?;
+        // The stub may have cancelled its timer.
+        let is_quiet = cluster.fire(2, Timeout).is_err() || cluster.on_the_way(2, 1).is_empty();
+        cluster.expect(is_quiet, "the call is answered, and n2 should not send it again")
+    })
+}
+
+pub fn at_most_once(_: &Trial) -> Verdict {
+    script::<Tickets>(3, (), |cluster| {
+        buy_unanswered(cluster, 1)?;
+        buy(cluster, 2, 2)?;
+        cluster.retry(1, 3)?;
+        cluster.settle()?;
+        has(cluster, 1, 1)
+    })?;
+    script::<Tickets>(3, (), |cluster| {
+        buy_unanswered(cluster, 1)?;
+        cluster.restart(1)?;
+        cluster.retry(1, 3)?;
+        cluster.settle()?;
+        has(cluster, 1, 1)
+    })
+}
+
+pub fn a_late_request_buys_nothing(_: &Trial) -> Verdict {
+    script::<Tickets>(3, (), |cluster| {
+        cluster.call(1, 3, Buy)?;
+        cluster.retry(1, 2)?;
+        cluster.settle_among(&[1, 2])?;
+        buy(cluster, 1, 2)?;
+        cluster.deliver(3, 1, "Request")?;
+        cluster.expect(!cluster.on_the_way(1, 3).is_empty(), "n1 should reply, or n3 asks for ever")
+    })?;
+    script::<Tickets>(2, (), |cluster| {
+        cluster.call(1, 2, Buy)?;
+        cluster.deliver(2, 1, "Request")?;
+        cluster.deliver_a_copy(1, 2, "Reply")?;
+        cluster.call(1, 2, Buy)?;
+        cluster.deliver(1, 2, "Reply")?;
+        cluster.settle()?;
+        has(cluster, 1, 2)
+    })
+}
+
+pub fn the_table_stays_small(_: &Trial) -> Verdict {
+    script::<Tickets>(3, (), |cluster| {
+        buy_unanswered(cluster, 1)?;
+        for client in 2..=MOST_SESSIONS as u32 + 1 {
+            buy(cluster, client, client.into())?;
+        }
+        let is_small = cluster.node(1).disk.sessions.len() <= MOST_SESSIONS;
+        cluster.expect(is_small, &format!("n1 has room for only {MOST_SESSIONS} sessions"))?;
+        cluster.retry(1, 3)?;
+        cluster.settle()?;
+        let is_told = cluster.answer(1) == Some(&Outcome::Forgotten);
+        cluster.expect(is_told, "the session of c1 had to go, and c1 should be told `Forgotten`")
+    })
+}
+
+pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    let budget = Budget { requests: 2, duplicates: 1, timers: 1, crashes: 1, ..Budget::default() };
+    explore::<Tickets>(Scope { scripts: vec![vec![Buy; 2]], ..Scope::new("two calls", "", 2, (), budget) })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Tickets>(100).run()
+}
+
+/// A client calls at n2, nothing is lost, and it must get this ticket.
+fn buy(cluster: &mut Cluster<'_>, client: u32, ticket: u64) -> Done {
+    cluster.call(client, 2, Buy)?;
+    cluster.settle_among(&[1, 2])?;
+    has(cluster, client, ticket)
+}
+
+/// A client calls at n2, and the server's reply is lost.
+fn buy_unanswered(cluster: &mut Cluster<'_>, client: u32) -> Done {
+    cluster.call(client, 2, Buy)?;
+    cluster.deliver(2, 1, "Request")?;
+    cluster.lose(1, 2, "Reply")
+}
+
+fn has(cluster: &Cluster<'_>, client: u32, ticket: u64) -> Done {
+    let has_it = cluster.answer(client) == Some(&Outcome::Ticket(ticket));
+    cluster.expect(has_it, &format!("c{client} should be answered with ticket {ticket}"))
+}
+
+struct Tickets;
+
+impl Algorithm for Tickets {
+    type Node = Peer;
+    const NAME: &'static str = "exactly-once";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(_: u32) {}
+}
+
+impl Simulated for Tickets {
+    fn request(_: ClientId, _: u64, _: &mut Draws) -> Buy {
+        Buy
+    }
+
+    fn invariants() -> Box<dyn Invariants<Peer>> {
+        Box::new(Sales::default())
+    }
+
+    fn properties((): &()) -> &'static [&'static str] {
+        &[AT_MOST_ONCE, OWN_TICKET, SMALL_TABLE]
+    }
+
+    fn takes_effect(outcome: &Outcome) -> bool {
+        *outcome != Outcome::Forgotten
+    }
+
+    fn ends_session(outcome: &Outcome) -> bool {
+        *outcome == Outcome::Forgotten
+    }
+
+    /// Nobody can take the server's place.
+    fn tolerance(nodes: u32) -> Tolerance {
+        Tolerance { needed: Some(nodes), ..Tolerance::default() }
+    }
+
+    fn label(message: &Msg) -> String {
+        match message {
+            Msg::Request(call) => format!("Request {}", name(call)),
+            Msg::Reply(call, outcome) => format!("Reply {}: {outcome:?}", name(call)),
+        }
+    }
+}
+
+/// `c1.2` is the second call of c1.
+fn name(call: &Caller) -> String {
+    format!("{}.{}", call.client, call.number)
+}
+
+const AT_MOST_ONCE: &str = "At most once";
+const OWN_TICKET: &str = "A call gets its own ticket";
+const SMALL_TABLE: &str = "The table stays small";
+
+/// Remembers for which request each ticket was sold.
+#[derive(Clone, Default)]
+struct Sales {
+    buyers: Vec<(ClientId, u64)>,
+    /// The highest ticket that a stub has handed to a client.
+    handed_out: u64,
+}
+
+impl Observer<Peer> for Sales {
+    fn observe(&mut self, step: &Step<'_, Peer>, nodes: Nodes<'_, Peer>) -> Result<(), Violation> {
+        if let (Place::Node(SERVER), Some(server)) = (step.place, nodes.get(SERVER)) {
+            self.follow(server, &step.what)?;
+        }
+        for effect in step.what.effects() {
+            if let Effect::Reply(call, Answer::Done(Outcome::Ticket(ticket))) = effect {
+                let buyer = ticket.checked_sub(1).and_then(|place| self.buyers.get(place as usize));
+                if buyer != Some(&(call.client, call.number)) {
+                    let story =
+                        format!("call {} is given ticket {ticket}, which it has not bought", name(call));
+                    return Err(Violation::new(OWN_TICKET, story));
+                }
+                self.handed_out = self.handed_out.max(*ticket);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Sales {
+    fn follow(&mut self, server: &Peer, what: &What<'_, Peer>) -> Result<(), Violation> {
+        let sold = server.disk.sold;
+        if sold < self.handed_out {
+            let story = format!("a client has ticket {}, and n1 has lost that sale", self.handed_out);
+            return Err(Violation::new(OWN_TICKET, story));
+        }
+        if server.disk.sessions.len() > MOST_SESSIONS {
+            return Err(Violation::new(SMALL_TABLE, format!("n1 has more than {MOST_SESSIONS} sessions")));
+        }
+        // A crash takes back the sales that were not on the disk yet.
+        self.buyers.truncate(sold as usize);
+        let What::Handled { input, .. } = what else { return Ok(()) };
+        let Input::Message(_, Msg::Request(call)) = **input else { return Ok(()) };
+        let buyer = (call.client, call.number);
+        for ticket in self.buyers.len() as u64 + 1..=sold {
+            if let Some(place) = self.buyers.iter().position(|earlier| *earlier == buyer) {
+                let story = format!("call {} has bought ticket {}, and now {ticket}", name(&call), place + 1);
+                return Err(Violation::new(AT_MOST_ONCE, story));
+            }
+            self.buyers.push(buyer);
+        }
+        Ok(())
+    }
+}
