@@ -1,0 +1,308 @@
+//! The parts of the lab `two-phase-commit`.
+//!
+//! In the scripts, n2 coordinates the transaction of c1, whose participants are n1 and n3. n3 coordinates that of c2.
+use std::time::Duration;
+
+use synod_atomic_commit::{
+    CommitEvent, Config, Key, MicroOp, Past, Protocol, Protocol as CommitProtocol, Response, Run,
+    Transaction, TxnId, Watch,
+    two_phase::{Timer, TwoPhase, TwoPhaseMessage},
+};
+use synod_model_check::{Budget, Scope};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, library::*, script};
+
+// `borrows` in lab.toml brings this file.
+#[rustfmt::skip]
+mod clients;
+
+type Cluster<'a> = Script<'a, TwoPhase>;
+
+/// The first transaction of c1.
+const TXN: TxnId = TxnId { client: ClientId(1), number: 1, run: Run::in_life(1) };
+
+pub fn a_participant_votes(_: &Trial) -> Verdict {
+    begun(|cluster| {
+        cluster.deliver(2, 1, "Prepare")?;
+        cluster
+            .expect(has_sent(cluster, 1, 2, "VoteYes"), "no lock is taken at n1, so it should vote yes")?;
+        cluster.expect(is_in_doubt(cluster, 1), "n1 should record its yes")?;
+        cluster.call(2, 3, appends(&[0], 20))?;
+        cluster.deliver(3, 1, "Prepare")?;
+        cluster.expect(
+            has_sent(cluster, 1, 3, "VoteNo"),
+            "c1.1 needs k0 until it is decided, so n1 should vote no",
+        )?;
+        let past = cluster.node(1).branches().past(TxnId { client: ClientId(2), ..TXN });
+        cluster.expect(past != Past::Never, "n1 should record its no")
+    })
+}
+
+pub fn all_yes_commits(_: &Trial) -> Verdict {
+    begun(|cluster| {
+        cluster.deliver(2, 1, "Prepare")?;
+        cluster.deliver_a_copy(1, 2, "VoteYes")?;
+        cluster.settle_among(&[1, 2])?;
+        cluster.expect(cluster.answer(1).is_none(), "n3 has not voted, so n2 should not decide yet")?;
+        cluster.settle()?;
+        let is_told = matches!(cluster.answer(1), Some(Response::Committed { .. }));
+        cluster.expect(is_told, "both have voted yes, and c1 should be told of the commit")?;
+        has_committed(cluster, 1)?;
+        has_committed(cluster, 3)?;
+        has_forgotten(cluster)
+    })
+}
+
+pub fn a_no_or_silence_aborts(_: &Trial) -> Verdict {
+    begun(|cluster| {
+        cluster.call(2, 3, appends(&[0], 20))?;
+        cluster.deliver(3, 1, "Prepare")?;
+        cluster.settle_among(&[2, 3])?;
+        cluster.deliver_a_copy(2, 1, "Prepare")?;
+        cluster.deliver(1, 2, "VoteNo")?;
+        is_told_of_the_abort(cluster)?;
+        // The transaction of c2 ends and frees its lock, and only then the copy of the `Prepare` arrives.
+        cluster.settle_if(|from, to| (from, to) != (2, 1))?;
+        has_aborted(cluster, 3)?;
+        cluster.deliver(2, 1, "Prepare")?;
+        cluster.expect(!is_in_doubt(cluster, 1), "n1 has voted no on c1.1, and must not vote yes now")
+    })?;
+    begun(|cluster| {
+        cluster.lose(2, 3, "Prepare")?;
+        cluster.deliver_a_copy(2, 1, "Prepare")?;
+        cluster.deliver(2, 1, "Prepare")?;
+        cluster.expect(
+            !has_sent(cluster, 1, 2, "VoteNo"),
+            "n1 has voted yes on c1.1, and must not vote no now",
+        )?;
+        cluster.settle()?;
+        cluster.fire(2, Timer::Votes(TXN))?;
+        is_told_of_the_abort(cluster)?;
+        cluster.settle()?;
+        has_aborted(cluster, 1)
+    })
+}
+
+pub fn what_was_said_survives_a_crash(_: &Trial) -> Verdict {
+    // A crash takes every record that no message has waited for.
+    let crash = |cluster: &mut Cluster<'_>, node| cluster.crash(node, 9).and_then(|()| cluster.boot(node));
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        crash(cluster, 1)?;
+        cluster.expect(is_in_doubt(cluster, 1), "n2 has the yes of n1, and n1 has lost it")?;
+        vote(cluster, 3)?;
+        cluster.deliver(2, 1, "Commit")?;
+        cluster.deliver(1, 2, "Ack")?;
+        crash(cluster, 1)?;
+        cluster.expect(!is_in_doubt(cluster, 1), "n2 has the `Ack` of n1, and n1 has lost the commit")
+    })?;
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        vote(cluster, 3)?;
+        cluster.deliver(2, 1, "Commit")?;
+        crash(cluster, 2)?;
+        let remembers = cluster.node(2).persistent.committed.contains_key(&TXN);
+        cluster.expect(remembers, "n1 has committed, and n2 has lost its decision")
+    })
+}
+
+pub fn the_coordinator_is_asked(_: &Trial) -> Verdict {
+    // The coordinator crashes before it decides.
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        cluster.restart(2)?;
+        cluster.fire(1, Timer::Doubt(TXN))?;
+        cluster.lose(1, 2, "Inquire")?;
+        cluster.fire(1, Timer::Doubt(TXN))?;
+        cluster.settle_among(&[1, 2])?;
+        has_aborted(cluster, 1)
+    })?;
+    // A participant asks too early, and then misses the decision.
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        cluster.fire(1, Timer::Doubt(TXN))?;
+        cluster.settle_among(&[1, 2])?;
+        vote(cluster, 3)?;
+        cluster.lose(2, 1, "Commit")?;
+        cluster.settle_among(&[2, 3])?;
+        cluster.fire(1, Timer::Doubt(TXN))?;
+        cluster.settle_among(&[1, 2])?;
+        has_committed(cluster, 1)
+    })?;
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        vote(cluster, 3)?;
+        cluster.lose(2, 3, "Commit")?;
+        cluster.deliver(2, 1, "Commit")?;
+        cluster.lose(1, 2, "Ack")?;
+        cluster.fire(2, Timer::Resend(TXN))?;
+        cluster.settle()?;
+        has_committed(cluster, 3)?;
+        has_forgotten(cluster)
+    })
+}
+
+pub fn participants_help_each_other(_: &Trial) -> Verdict {
+    // Both participants are in doubt, until the `Commit` that was on its way reaches one of them.
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        vote(cluster, 3)?;
+        cluster.crash(2, 0)?;
+        cluster.fire(3, Timer::Doubt(TXN))?;
+        cluster.settle_among(&[1, 3])?;
+        let both_wait = is_in_doubt(cluster, 1) && is_in_doubt(cluster, 3);
+        cluster.expect(both_wait, "neither n1 nor n3 can know the decision, so both have to wait")?;
+        cluster.deliver(2, 1, "Commit")?;
+        cluster.fire(3, Timer::Doubt(TXN))?;
+        cluster.settle_among(&[1, 3])?;
+        has_committed(cluster, 3)
+    })?;
+    // n3 is asked before the `Prepare` reaches it.
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        cluster.crash(2, 0)?;
+        cluster.fire(1, Timer::Doubt(TXN))?;
+        cluster.settle_among(&[1, 3])?;
+        has_aborted(cluster, 1)?;
+        cluster.crash(3, 9)?;
+        cluster.boot(3)?;
+        cluster.deliver(2, 3, "Prepare")?;
+        cluster.expect(!is_in_doubt(cluster, 3), "n3 has told n1 to abort, and must not vote yes now")
+    })
+}
+
+pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    let budget = Budget { requests: 1, crashes: 1, timers: 1, ..Budget::default() };
+    let scripts = vec![vec![appends(&[0, 1], 10)]];
+    explore::<Commit>(Scope { scripts, ..Scope::new("one transaction", "", 2, Commit::config(2), budget) })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Commit>(60).run()
+}
+
+/// Directs three nodes, of which n2 has just sent its `Prepare` messages for [`TXN`].
+fn begun(direct: impl FnOnce(&mut Cluster<'_>) -> Done) -> Verdict {
+    script::<Commit>(3, Commit::config(3), |cluster| {
+        cluster.call(1, 2, appends(&[0, 2], 10))?;
+        direct(cluster)
+    })
+}
+
+/// Appends another value to each of these keys. n1 holds k0, n2 holds k1, and n3 holds k2.
+fn appends(keys: &[u64], first: i64) -> Transaction {
+    Transaction(
+        keys.iter().zip(first..).map(|(key, value)| MicroOp::Append { key: Key(*key), value }).collect(),
+    )
+}
+
+fn vote(cluster: &mut Cluster<'_>, participant: u32) -> Done {
+    cluster.deliver(2, participant, "Prepare")?;
+    cluster.deliver(participant, 2, "VoteYes")
+}
+
+fn has_sent(cluster: &Cluster<'_>, from: u32, to: u32, kind: &str) -> bool {
+    cluster.on_the_way(from, to).iter().any(|message| message.kind() == kind)
+}
+
+fn is_in_doubt(cluster: &Cluster<'_>, participant: u32) -> bool {
+    cluster.node(participant).branches().branch(TXN).is_some()
+}
+
+fn has_committed(cluster: &Cluster<'_>, participant: u32) -> Done {
+    has_ended(cluster, participant, true)
+}
+
+fn has_aborted(cluster: &Cluster<'_>, participant: u32) -> Done {
+    has_ended(cluster, participant, false)
+}
+
+fn has_ended(cluster: &Cluster<'_>, participant: u32, commits: bool) -> Done {
+    let node = cluster.node(participant);
+    let has_appended = node.branches().lists().any(|(_, list)| !list.is_empty());
+    let ended = if commits { "committed" } else { "aborted" };
+    let has_ended = !is_in_doubt(cluster, participant) && has_appended == commits;
+    cluster.expect(has_ended, &format!("n{participant} should have {ended} c1.1 by now"))?;
+    cluster.expect(node.locks().is_empty(), &format!("n{participant} should have released its locks"))
+}
+
+fn has_forgotten(cluster: &Cluster<'_>) -> Done {
+    let node = cluster.node(2);
+    let has_forgotten =
+        node.persistent.committed.is_empty() && node.unacknowledged.is_empty() && node.voting.is_empty();
+    cluster.expect(
+        has_forgotten,
+        "both participants should have acknowledged, and n2 should have forgotten c1.1",
+    )
+}
+
+fn is_told_of_the_abort(cluster: &Cluster<'_>) -> Done {
+    let is_told = matches!(cluster.answer(1), Some(Response::Aborted { .. }));
+    cluster.expect(is_told, "n2 should abort c1.1, and tell c1")
+}
+
+struct Commit;
+
+impl Algorithm for Commit {
+    type Node = TwoPhase;
+    const NAME: &'static str = "two-phase-commit";
+
+    fn config(nodes: u32) -> Config {
+        Config::new((1..=nodes).map(NodeId))
+    }
+}
+
+impl Simulated for Commit {
+    fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transaction {
+        clients::request(client, nth, draws)
+    }
+
+    fn promise() -> Promise<TwoPhase> {
+        clients::promise()
+    }
+
+    fn invariants() -> Box<dyn Invariants<TwoPhase>> {
+        Box::new(Watch::<TwoPhase>::default())
+    }
+
+    fn properties(_: &Config) -> &'static [&'static str] {
+        synod_atomic_commit::invariants::PROPERTIES
+    }
+
+    /// A cluster that aborts every transaction makes no progress.
+    fn takes_effect(response: &Response) -> bool {
+        matches!(response, Response::Committed { .. })
+    }
+
+    /// Many transactions abort because of a lock, so it takes long until enough have committed.
+    const SERVES_WITHIN: Duration = Duration::from_secs(60);
+
+    fn unsettled(node: &TwoPhase) -> Option<String> {
+        let (txn, _) = node.branches().prepared().next()?;
+        Some(format!("has voted yes on {txn} and does not know how it ended"))
+    }
+
+    /// Each node holds keys that no other node has.
+    fn tolerance(nodes: u32) -> Tolerance {
+        Tolerance { needed: Some(nodes), ..Tolerance::default() }
+    }
+
+    fn is_favourite(node: &TwoPhase) -> bool {
+        !node.voting.is_empty() || !node.unacknowledged.is_empty()
+    }
+
+    fn label(message: &TwoPhaseMessage) -> String {
+        message.to_string()
+    }
+
+    fn caption(event: &CommitEvent) -> Option<String> {
+        event.caption()
+    }
+
+    fn ask(transaction: &Transaction) -> String {
+        transaction.to_string()
+    }
+
+    fn say(response: &Response) -> String {
+        response.to_string()
+    }
+}
