@@ -1,0 +1,273 @@
+//! The parts of the lab `mapreduce`. n1 is the coordinator. The scripts leave it to the solution which worker gets which task.
+use std::collections::BTreeMap;
+
+use synod_mapreduce::{
+    Config, Ledger, MapReduceEvent, Message, Phase, Response, Timer, Watch, sequential,
+    text::{Program, TextJob},
+};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, holds, library::*, script};
+
+// `borrows` in lab.toml brings this file.
+#[rustfmt::skip]
+mod clients;
+
+type MapReduceNode = synod_mapreduce::MapReduce<TextJob>;
+type Cluster<'a> = Script<'a, MapReduceNode>;
+
+const WORDS: [&str; 8] = ["red", "green", "blue", "black", "white", "grey", "pink", "brown"];
+
+/// §4.1, §4.3
+pub fn words_are_counted(trial: &Trial) -> Verdict {
+    trial.cases(200, |nth, draws| {
+        let size = 1 + nth / 20;
+        let line = |draws: &mut Draws| {
+            let words: Vec<_> = (0..1 + draws.below(size)).map(|_| WORDS[draws.below(size.min(8)) as usize]).collect();
+            words.join(" ")
+        };
+        let split = |draws: &mut Draws| (0..1 + draws.below(2)).map(|_| line(draws)).collect();
+        let splits = (0..1 + draws.below(3)).map(|_| split(draws)).collect();
+        let program = if nth % 2 == 0 { Program::WordCount } else { Program::InvertedIndex };
+        let job = TextJob { program, splits, partitions: 1 + draws.below(3) as u32 };
+        let (mut output, expected) = (sequential(&job).outputs.concat(), expected(&job));
+        output.sort();
+        if output == expected {
+            return Ok(());
+        }
+        Err(format!(
+            "{program:?} with {} reduce tasks, on the splits {:?}\n  should give {expected:?}\n  and gives   {output:?}",
+            job.partitions, job.splits
+        ))
+    })?;
+    holds(|| {
+        let job = TextJob { program: Program::WordCount, splits: vec![vec![WORDS.join(" ")]], partitions: 3 };
+        let busy = sequential(&job).outputs.iter().filter(|output| !output.is_empty()).count();
+        if busy > 1 { Ok(()) } else { Err("one of three reduce tasks gets all eight words".into()) }
+    })
+}
+
+/// The output of a job, worked out without tasks.
+fn expected(job: &TextJob) -> Vec<(String, String)> {
+    let mut words = BTreeMap::<&str, (u64, Vec<String>)>::new();
+    for (split, lines) in job.splits.iter().enumerate() {
+        for (number, line) in lines.iter().enumerate() {
+            for word in line.split(' ') {
+                let ((count, places), place) = (words.entry(word).or_default(), format!("{split}:{number}"));
+                *count += 1;
+                if !places.contains(&place) {
+                    places.push(place);
+                }
+            }
+        }
+    }
+    let value = |(count, places): (u64, Vec<String>)| match job.program {
+        Program::WordCount => count.to_string(),
+        Program::InvertedIndex => places.join(" "),
+    };
+    words.into_iter().map(|(word, found)| (word.to_owned(), value(found))).collect()
+}
+
+/// §3.1
+pub fn a_job_runs(_: &Trial) -> Verdict {
+    begun(2, job(2, 2), None, |cluster| {
+        for phase in [Phase::Map, Phase::Reduce] {
+            let both_work = busy(cluster, phase).len() == 2;
+            cluster.expect(both_work, &format!("each worker should have a {phase} task now"))?;
+            work(cluster, 2)?;
+            let claim = format!("only n3 should be at work now, on the other {phase} task");
+            cluster.expect(busy(cluster, phase) == [3], &claim)?;
+            work(cluster, 3)?;
+        }
+        is_answered(cluster)
+    })
+}
+
+/// §3.3
+pub fn a_dead_worker_is_replaced(_: &Trial) -> Verdict {
+    for has_committed in [false, true] {
+        begun(2, job(2, 1), None, |cluster| {
+            if has_committed {
+                work(cluster, 2)?;
+            }
+            dies(cluster, 2)?;
+            work(cluster, 3)?;
+            cluster.expect(busy(cluster, Phase::Map) == [3], "n3 should get the map task that n2 had")?;
+            work(cluster, 3)?;
+            work(cluster, 3)?;
+            is_answered(cluster)
+        })?;
+    }
+    begun(2, job(1, 2), None, |cluster| {
+        let mapper = only_mapper(cluster)?;
+        let other = if mapper == 2 { 3 } else { 2 };
+        work(cluster, mapper)?;
+        work(cluster, other)?;
+        dies(cluster, other)?;
+        work(cluster, mapper)?;
+        let claim = format!("n{other} took no result with it, so the job should be over");
+        cluster.expect(cluster.answer(1).is_some(), &claim)
+    })
+}
+
+/// §3.3
+pub fn a_late_report_commits_nothing(_: &Trial) -> Verdict {
+    begun(2, job(1, 1), None, |cluster| {
+        let slow = only_mapper(cluster)?;
+        cluster.fire(1, Timer::Lease(NodeId(slow)))?;
+        cluster.settle()?;
+        let other = only_mapper(cluster)?;
+        work(cluster, slow)?;
+        let is_released = cluster.node(slow).worker().is_some_and(|worker| worker.attempt().is_none());
+        cluster.expect(is_released, &format!("n{slow} should be released, or it reports for ever"))?;
+        cluster.expect(busy(cluster, Phase::Map) == [other], &format!("n1 should still wait for n{other}"))
+    })
+}
+
+/// §3.6
+pub fn a_slow_task_gets_a_backup(_: &Trial) -> Verdict {
+    begun(3, job(1, 1), Some(2), |cluster| {
+        let slow = only_mapper(cluster)?;
+        for (heartbeats, attempts) in [(1, 1), (2, 2), (3, 2)] {
+            cluster.fire(slow, Timer::Heartbeat)?;
+            cluster.settle()?;
+            let claim = format!(
+                "after heartbeat {heartbeats} of n{slow}, {attempts} of the workers should have the map task"
+            );
+            cluster.expect(busy(cluster, Phase::Map).len() == attempts, &claim)?;
+        }
+        let backup = busy(cluster, Phase::Map).into_iter().find(|worker| *worker != slow);
+        work(cluster, backup.ok_or("another worker should have the backup")?)?;
+        cluster.expect(
+            busy(cluster, Phase::Reduce).len() == 1,
+            "the backup is done, so the reduce task should begin",
+        )
+    })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<MapReduce>(60).run()
+}
+
+fn job(maps: usize, partitions: u32) -> TextJob {
+    TextJob { program: Program::WordCount, splits: vec![vec![WORDS.join(" ")]; maps], partitions }
+}
+
+/// Directs a cluster whose coordinator has heard all its workers and has given out the first tasks of a job.
+fn begun(
+    workers: u32,
+    job: TextJob,
+    backup_after: Option<u32>,
+    direct: impl FnOnce(&mut Cluster<'_>) -> Done,
+) -> Verdict {
+    script::<MapReduce>(workers + 1, Config { backup_after, ..MapReduce::config(workers + 1) }, |cluster| {
+        cluster.settle()?;
+        cluster.call(1, 1, job)?;
+        cluster.settle()?;
+        direct(cluster)
+    })
+}
+
+/// A worker finishes its task, and all messages arrive.
+fn work(cluster: &mut Cluster<'_>, worker: u32) -> Done {
+    let has_task = cluster.node(worker).worker().is_some_and(|worker| worker.attempt().is_some());
+    cluster.expect(has_task, &format!("n{worker} should have a task by now"))?;
+    cluster.fire(worker, Timer::Work)?;
+    cluster.settle()
+}
+
+fn dies(cluster: &mut Cluster<'_>, worker: u32) -> Done {
+    cluster.crash(worker, 0)?;
+    cluster.fire(1, Timer::Lease(NodeId(worker)))?;
+    cluster.settle()
+}
+
+/// The workers that have an attempt in this phase.
+fn busy(cluster: &Cluster<'_>, phase: Phase) -> Vec<u32> {
+    let attempts =
+        cluster.node(1).coordinator().into_iter().map(|it| it.ledger()).flat_map(Ledger::in_progress);
+    attempts.filter(|(_, it)| it.task.phase == phase).map(|(_, it)| it.worker.node.0).collect()
+}
+
+fn only_mapper(cluster: &Cluster<'_>) -> Done<u32> {
+    let [worker] = busy(cluster, Phase::Map)[..] else {
+        return Err("exactly one worker should have the map task".into());
+    };
+    Ok(worker)
+}
+
+fn is_answered(cluster: &Cluster<'_>) -> Done {
+    cluster.expect(cluster.answer(1).is_some(), "all tasks are done, and c1 should be answered")
+}
+
+struct MapReduce;
+
+impl Algorithm for MapReduce {
+    type Node = MapReduceNode;
+    const NAME: &'static str = "mapreduce";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(nodes: u32) -> Config {
+        Config::new(NodeId(1), (2..=nodes).map(NodeId))
+    }
+
+    fn resized(config: &Config, nodes: u32) -> Config {
+        Config { workers: Self::config(nodes).workers, ..config.clone() }
+    }
+}
+
+impl Simulated for MapReduce {
+    fn request(_: ClientId, _: u64, draws: &mut Draws) -> TextJob {
+        clients::request(draws)
+    }
+
+    fn promise() -> Promise<MapReduceNode> {
+        clients::promise()
+    }
+
+    fn invariants() -> Box<dyn Invariants<MapReduceNode>> {
+        Box::new(Watch::<TextJob>::default())
+    }
+
+    fn properties(_: &Config) -> &'static [&'static str] {
+        synod_mapreduce::invariants::PROPERTIES
+    }
+
+    fn unsettled(node: &MapReduceNode) -> Option<String> {
+        let (job, _) = node.coordinator()?.ledger().jobs().next()?;
+        Some(format!("has not finished {job}"))
+    }
+
+    /// The coordinator and one worker are enough.
+    fn tolerance(_: u32) -> Tolerance {
+        Tolerance { needed: Some(2), ..Tolerance::default() }
+    }
+
+    fn comes_back(node: NodeId) -> bool {
+        node == NodeId(1)
+    }
+
+    /// Faults prefer workers with regions, which a crash loses.
+    fn is_favourite(node: &MapReduceNode) -> bool {
+        node.worker().is_some_and(|worker| worker.keeps().len() > 0)
+    }
+
+    /// Early backups meet lost regions more often.
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+        Config { backup_after: Some(if draws.chance(0.7) { 1 } else { 4 }), ..Self::config(nodes) }
+    }
+
+    fn label(message: &Message<TextJob>) -> String {
+        message.to_string()
+    }
+
+    fn caption(event: &MapReduceEvent) -> Option<String> {
+        event.caption()
+    }
+
+    fn ask(job: &TextJob) -> String {
+        clients::in_words(job)
+    }
+
+    fn say(response: &Response<clients::Output>) -> String {
+        clients::said(response)
+    }
+}
