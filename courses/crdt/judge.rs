@@ -1,0 +1,291 @@
+//! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each replica should read.
+use std::{collections::BTreeSet, fmt::Debug};
+
+use crdt::{Counter, Register, Replica, Set};
+use synod_lab::Draws;
+use synod_teaching_judge::{Done, Trial, Verdict, holds};
+
+pub fn a_counter_counts_alone(_: &Trial) -> Verdict {
+    holds(|| {
+        let mut run = Run::<Counter>::default();
+        [3, 4, -9, 1, -2].into_iter().try_for_each(|by| run.update(1, by))
+    })
+}
+
+pub fn counters_converge(trial: &Trial) -> Verdict {
+    trial.cases(500, |nth, draws| Run::<Counter>::drawn(2 + nth / 30, draws)?.keeps_the_laws(draws))
+}
+
+pub fn a_later_write_wins(trial: &Trial) -> Verdict {
+    trial.cases(500, |nth, draws| Run::<Register>::drawn(2 + nth / 30, draws).map(drop))
+}
+
+pub fn registers_converge(trial: &Trial) -> Verdict {
+    trial.cases(500, |nth, draws| Run::<Register>::drawn(2 + nth / 30, draws)?.keeps_the_laws(draws))
+}
+
+pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
+    // The last argument of `join` is the step that made the state.
+    holds(|| {
+        let mut run = Run::<Set>::default();
+        run.update(1, Change::Add('a'))?;
+        run.join(2, 1)?;
+        run.update(2, Change::Remove('a'))?;
+        run.join(1, 3)?;
+        run.join(2, 1)
+    })?;
+    holds(|| {
+        let mut run = Run::<Set>::default();
+        run.update(1, Change::Add('a'))?;
+        run.join(2, 1)?;
+        run.update(1, Change::Add('a'))?;
+        run.update(2, Change::Remove('a'))?;
+        run.join(1, 4)?;
+        run.join(2, 3)
+    })
+}
+
+pub fn sets_converge(trial: &Trial) -> Verdict {
+    trial.cases(1000, |nth, draws| Run::<Set>::drawn(2 + nth / 50, draws)?.keeps_the_laws(draws))
+}
+
+pub fn a_set_stays_small(trial: &Trial) -> Verdict {
+    trial.cases(500, |nth, draws| {
+        let run = Run::<Set>::drawn(2 + nth / 30, draws)?;
+        for (step, Moment { state, .. }) in (1..).zip(&run.moments) {
+            let needed: BTreeSet<_> = state.added.iter().map(|(dot, letter)| (dot.replica, letter)).collect();
+            if state.added.len() > needed.len() {
+                return run
+                    .fails(&format!("after step {step}, a letter has two dots of one replica: {state:?}"));
+            }
+        }
+        Ok(())
+    })
+}
+
+/// What the judge has to know of a data type.
+trait Replicated: Clone + Debug + Default + Eq {
+    type Change: Copy + Debug;
+
+    /// Draws the update for this step.
+    fn draw(step: usize, draws: &mut Draws) -> Self::Change;
+    fn change(&mut self, replica: Replica, change: Self::Change);
+    fn merge(&mut self, other: &Self);
+    fn words(change: Self::Change) -> String;
+    fn reading(&self) -> String;
+    /// What a replica may read that knows of these updates.
+    fn allowed(known: &[&Update<Self>]) -> Vec<String>;
+}
+
+struct Update<T: Replicated> {
+    step: usize,
+    change: T::Change,
+    /// The steps of the updates that its replica knew of.
+    saw: BTreeSet<usize>,
+}
+
+/// A replica after a step.
+#[derive(Clone, Default)]
+struct Moment<T> {
+    replica: Replica,
+    state: T,
+    knows: BTreeSet<usize>,
+}
+
+/// Steps are numbered from 1. After each, what its replica reads is judged.
+#[derive(Default)]
+struct Run<T: Replicated> {
+    updates: Vec<Update<T>>,
+    moments: Vec<Moment<T>>,
+    story: String,
+}
+
+impl<T: Replicated> Run<T> {
+    /// In each step, one of three replicas makes an update, or joins any earlier state of another one.
+    fn drawn(steps: u64, draws: &mut Draws) -> Done<Self> {
+        let mut run = Self::default();
+        for step in 1..=steps as usize {
+            let replica = 1 + draws.below(3) as Replica;
+            let foreign: Vec<usize> = (1..step).filter(|it| run.moments[it - 1].replica != replica).collect();
+            match draws.pick(&foreign) {
+                Some(earlier) if draws.chance(0.5) => run.join(replica, *earlier)?,
+                _ => run.update(replica, T::draw(step, draws))?,
+            }
+        }
+        Ok(run)
+    }
+
+    fn update(&mut self, replica: Replica, change: T::Change) -> Done {
+        let (mut now, step) = (self.latest(replica), self.moments.len() + 1);
+        self.updates.push(Update { step, change, saw: now.knows.clone() });
+        now.state.change(replica, change);
+        now.knows.insert(step);
+        self.judge(now, &T::words(change))
+    }
+
+    fn join(&mut self, replica: Replica, step: usize) -> Done {
+        let (mut now, other) = (self.latest(replica), &self.moments[step - 1]);
+        now.state.merge(&other.state);
+        now.knows.extend(&other.knows);
+        self.judge(now, &format!("joins the state of r{} after step {step}", other.replica))
+    }
+
+    fn latest(&self, replica: Replica) -> Moment<T> {
+        let latest = self.moments.iter().rev().find(|moment| moment.replica == replica);
+        latest.cloned().unwrap_or(Moment { replica, ..Moment::default() })
+    }
+
+    fn judge(&mut self, now: Moment<T>, did: &str) -> Done {
+        let (replica, reading) = (now.replica, now.state.reading());
+        self.story += &format!("\n  {:>2}  r{replica} {did:<38} and reads {reading}", self.moments.len() + 1);
+        let known: Vec<_> = self.updates.iter().filter(|update| now.knows.contains(&update.step)).collect();
+        let allowed = T::allowed(&known);
+        if !allowed.contains(&reading) {
+            let allowed = allowed.join(" or ");
+            return self.fails(&format!(
+                "in the last step, r{replica} should read {allowed}\nits state is {:?}",
+                now.state
+            ));
+        }
+        self.moments.push(now);
+        Ok(())
+    }
+
+    /// Tries the laws on some states of this run.
+    fn keeps_the_laws(&self, draws: &mut Draws) -> Done {
+        let join = |one: &T, other: &T| {
+            let mut joined = one.clone();
+            joined.merge(other);
+            joined
+        };
+        for _ in 0..8 {
+            let [i, j, k] = [(); 3].map(|()| 1 + draws.below(self.moments.len() as u64) as usize);
+            let [a, b, c] = [i, j, k].map(|step| &self.moments[step - 1].state);
+            let laws = [
+                (format!("s{i} ⊔ s{i} should equal s{i}"), join(a, a), a.clone()),
+                (format!("s{i} ⊔ s{j} should equal s{j} ⊔ s{i}"), join(a, b), join(b, a)),
+                (
+                    format!("(s{i} ⊔ s{j}) ⊔ s{k} should equal s{i} ⊔ (s{j} ⊔ s{k})"),
+                    join(&join(a, b), c),
+                    join(a, &join(b, c)),
+                ),
+            ];
+            if let Some((law, left, right)) = laws.iter().find(|(_, left, right)| left != right) {
+                return self.fails(&format!(
+                    "{law}, where s{i} is the state after step {i}\n  left:  {left:?}\n  right: {right:?}"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn fails(&self, claim: &str) -> Done {
+        Err(format!("{claim}\n{}", self.story))
+    }
+}
+
+impl Replicated for Counter {
+    type Change = i64;
+
+    fn draw(_: usize, draws: &mut Draws) -> i64 {
+        (1 + draws.below(5) as i64) * if draws.chance(0.6) { 1 } else { -1 }
+    }
+
+    fn change(&mut self, replica: Replica, by: i64) {
+        self.add(replica, by);
+    }
+
+    fn merge(&mut self, other: &Self) {
+        self.join(other);
+    }
+
+    fn words(by: i64) -> String {
+        format!("adds {by}")
+    }
+
+    fn reading(&self) -> String {
+        self.value().to_string()
+    }
+
+    fn allowed(known: &[&Update<Self>]) -> Vec<String> {
+        vec![known.iter().map(|update| update.change).sum::<i64>().to_string()]
+    }
+}
+
+impl Replicated for Register {
+    type Change = char;
+
+    /// No two steps write the same letter, and later letters are not always greater.
+    fn draw(step: usize, _: &mut Draws) -> char {
+        char::from(b'a' + (step * 7 % 26) as u8)
+    }
+
+    fn change(&mut self, replica: Replica, letter: char) {
+        self.write(replica, letter);
+    }
+
+    fn merge(&mut self, other: &Self) {
+        self.join(other);
+    }
+
+    fn words(letter: char) -> String {
+        format!("writes {letter}")
+    }
+
+    fn reading(&self) -> String {
+        self.read().map_or("nothing".into(), String::from)
+    }
+
+    fn allowed(known: &[&Update<Self>]) -> Vec<String> {
+        let is_overwritten = |step| known.iter().any(|later| later.saw.contains(&step));
+        known.iter().filter(|write| !is_overwritten(write.step)).map(|write| write.change.into()).collect()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Change {
+    Add(char),
+    Remove(char),
+}
+
+impl Replicated for Set {
+    type Change = Change;
+
+    fn draw(_: usize, draws: &mut Draws) -> Change {
+        let letter = if draws.chance(0.7) { 'a' } else { 'b' };
+        if draws.chance(0.6) { Change::Add(letter) } else { Change::Remove(letter) }
+    }
+
+    fn change(&mut self, replica: Replica, change: Change) {
+        match change {
+            Change::Add(letter) => self.add(replica, letter),
+            Change::Remove(letter) => self.remove(letter),
+        }
+    }
+
+    fn merge(&mut self, other: &Self) {
+        self.join(other);
+    }
+
+    fn words(change: Change) -> String {
+        match change {
+            Change::Add(letter) => format!("adds {letter}"),
+            Change::Remove(letter) => format!("removes {letter}"),
+        }
+    }
+
+    fn reading(&self) -> String {
+        format!("{:?}", self.letters())
+    }
+
+    fn allowed(known: &[&Update<Self>]) -> Vec<String> {
+        let stays = |update: &&Update<Self>| {
+            let Change::Add(letter) = update.change else { return None };
+            let removes = |later: &&Update<Self>| {
+                later.change == Change::Remove(letter) && later.saw.contains(&update.step)
+            };
+            (!known.iter().any(removes)).then_some(letter)
+        };
+        vec![format!("{:?}", known.iter().filter_map(stays).collect::<BTreeSet<char>>())]
+    }
+}
