@@ -1,0 +1,227 @@
+//! The parts of the lab `chain-replication`. In the scripts, the chain is n1, n2, n3, and n4 is the master.
+use std::collections::BTreeSet;
+
+use synod_chain_replication::{ChainEvent, ChainMessage, Config, Index, RoleName, Timer, Watch};
+use synod_kv::{Command, Store, Value};
+use synod_lab::{Draws, Invariants, Promise, Simulated, Tolerance, key_value, protocol::*};
+use synod_model_check::{Budget, Opening, Scope};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
+
+type Server = synod_chain_replication::Chain<Store>;
+type Cluster<'a> = Script<'a, Server>;
+
+const SERVERS: [u32; 3] = [1, 2, 3];
+const MASTER: u32 = 4;
+
+/// §3
+pub fn an_update_goes_down_the_chain(_: &Trial) -> Verdict {
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.deliver(1, 2, "Update")?;
+        cluster.expect(
+            cluster.answer(1).is_none(),
+            "the tail lacks the update, so c1 must not be answered yet",
+        )?;
+        cluster.deliver(2, 3, "Update")?;
+        cluster.expect(cluster.answer(1).is_some(), "the tail has the update, and should answer c1")
+    })?;
+    script::<Chain>(2, Chain::config(2), |cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.expect(cluster.answer(1).is_some(), "n1 is both head and tail, and should answer c1")
+    })
+}
+
+/// §3
+pub fn acknowledgements_come_back(_: &Trial) -> Verdict {
+    of_three(|cluster| {
+        for client in [1, 2] {
+            cluster.call(client, 1, put(client.into()))?;
+            cluster.deliver(1, 2, "Update")?;
+            cluster.deliver(2, 3, "Update")?;
+        }
+        cluster.deliver_newest(3, 2, "Ack")?;
+        cluster.settle_among(&SERVERS)?;
+        have_finished(cluster, &SERVERS, 2)
+    })
+}
+
+pub fn losses_are_made_up_for(_: &Trial) -> Verdict {
+    (0..WAY.len()).try_for_each(|lost| {
+        of_three(|cluster| {
+            under_way(cluster, lost)?;
+            let (from, to, kind) = WAY[lost];
+            cluster.lose(from, to, kind)?;
+            cluster.forget_messages();
+            time_out(cluster)?;
+            have_finished(cluster, &SERVERS, 1)
+        })
+    })
+}
+
+/// §3, the Update Propagation Invariant
+pub fn updates_keep_their_order(_: &Trial) -> Verdict {
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.call(2, 1, put(2))?;
+        cluster.deliver_newest(1, 2, "Update")?;
+        cluster.deliver_a_copy(1, 2, "Update")?;
+        cluster.settle_among(&SERVERS)?;
+        // A solution may drop an update that comes too early, and get it again.
+        time_out(cluster)?;
+        have_finished(cluster, &SERVERS, 2)
+    })?;
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.deliver(1, 2, "Update")?;
+        cluster.call(2, 1, put(2))?;
+        cluster.forget_messages();
+        time_out(cluster)?;
+        have_finished(cluster, &SERVERS, 2)
+    })
+}
+
+/// §3
+pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
+    for (failed, steps) in [(1, 1), (2, 1), (3, 1), (2, 3)] {
+        of_three(|cluster| {
+            let others: Vec<u32> = SERVERS.into_iter().filter(|server| *server != failed).collect();
+            under_way(cluster, steps)?;
+            cluster.crash(failed, 0)?;
+            // Between two looks, the master gets heartbeats of the others only, and takes the silent server for dead.
+            cluster.fire(MASTER, Timer::Detect)?;
+            others.iter().try_for_each(|server| cluster.deliver(*server, MASTER, "Heartbeat"))?;
+            cluster.forget_messages();
+            cluster.fire(MASTER, Timer::Detect)?;
+            others.iter().try_for_each(|server| cluster.deliver(MASTER, *server, "Configured"))?;
+            cluster.settle_among(&others)?;
+            have_finished(cluster, &others, 1)
+        })?;
+    }
+    Ok(())
+}
+
+pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    let budget = Budget { duplicates: 1, timers: 1, ..Budget::default() };
+    explore::<Chain>(Scope {
+        opening: vec![Opening::Settle, Opening::Call(0, NodeId(1)), Opening::Call(1, NodeId(1))],
+        scripts: vec![vec![put(1)], vec![put(2)]],
+        fires: |timer| *timer == Timer::Resend,
+        ..Scope::new("two updates", "", 3, Chain::config(3), budget)
+    })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Chain>(60).run()
+}
+
+fn of_three(direct: impl FnOnce(&mut Cluster<'_>) -> Done) -> Verdict {
+    script::<Chain>(MASTER, Chain::config(MASTER), direct)
+}
+
+fn put(value: i64) -> Command {
+    Command::Put { key: 1, value: Value::Number(value) }
+}
+
+/// The messages that one update takes.
+const WAY: [(u32, u32, &str); 4] = [(1, 2, "Update"), (2, 3, "Update"), (3, 2, "Ack"), (2, 1, "Ack")];
+
+/// c1 asks for an update, and so many messages of its way arrive.
+fn under_way(cluster: &mut Cluster<'_>, steps: usize) -> Done {
+    cluster.call(1, 1, put(1))?;
+    WAY[..steps].iter().try_for_each(|(from, to, kind)| cluster.deliver(*from, *to, kind))
+}
+
+/// Each server that waits for an acknowledgement times out twice. A server that has heard of progress lets the first timeout pass.
+fn time_out(cluster: &mut Cluster<'_>) -> Done {
+    for server in [1, 2, 1, 2] {
+        if cluster.node(server).sent().len() > 0 {
+            cluster.fire(server, Timer::Resend)?;
+            cluster.settle_among(&SERVERS)?;
+        }
+    }
+    Ok(())
+}
+
+/// Each of so many clients has made one update, which must be answered and known to be at the tail.
+fn have_finished(cluster: &Cluster<'_>, servers: &[u32], updates: u32) -> Done {
+    for client in 1..=updates {
+        cluster.expect(cluster.answer(client).is_some(), &format!("c{client} should be answered by now"))?;
+    }
+    servers.iter().rev().try_for_each(|server| {
+        let (node, end) = (cluster.node(*server), Index(updates.into()));
+        let claim = format!(
+            "at n{server}, `last()` is {} and `acked()` is {}: both should be {end} by now",
+            node.last(),
+            node.acked()
+        );
+        cluster.expect(node.last() == end && node.acked() == end, &claim)
+    })
+}
+
+struct Chain;
+
+/// The last node is the master. Of the others, fewer than half may be lost for ever.
+fn spare(nodes: u32) -> u32 {
+    (nodes - 2) / 2
+}
+
+impl Algorithm for Chain {
+    type Node = Server;
+    const NAME: &'static str = "chain-replication";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(nodes: u32) -> Config {
+        Config { least: spare(nodes) as usize + 1, ..Config::new((1..nodes).map(NodeId), NodeId(nodes)) }
+    }
+
+    fn resized(config: &Config, nodes: u32) -> Config {
+        Config { max_entries_per_update: config.max_entries_per_update, ..Self::config(nodes) }
+    }
+}
+
+impl Simulated for Chain {
+    fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
+        key_value::command(client, nth, draws)
+    }
+
+    fn promise() -> Promise<Server> {
+        key_value::promise()
+    }
+
+    fn invariants() -> Box<dyn Invariants<Server>> {
+        Box::new(Watch::<Store>::default())
+    }
+
+    fn properties(_: &Config) -> &'static [&'static str] {
+        synod_chain_replication::invariants::PROPERTIES
+    }
+
+    fn tolerance(nodes: u32) -> Tolerance {
+        Tolerance {
+            needed: Some(nodes - spare(nodes)),
+            spared: BTreeSet::from([NodeId(nodes)]),
+            ..Tolerance::default()
+        }
+    }
+
+    fn is_favourite(server: &Server) -> bool {
+        matches!(server.role(), RoleName::Head | RoleName::Tail)
+    }
+
+    /// Messages of two entries overlap in more ways than long ones.
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+        Config { max_entries_per_update: if draws.chance(0.5) { 2 } else { 64 }, ..Self::config(nodes) }
+    }
+
+    fn label(message: &ChainMessage<Store>) -> String {
+        message.to_string()
+    }
+
+    fn caption(event: &ChainEvent) -> Option<String> {
+        event.caption()
+    }
+
+    fn ask(command: &Command) -> String {
+        command.to_string()
+    }
+}
