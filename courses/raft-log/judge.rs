@@ -1,0 +1,223 @@
+//! The parts of the lab `raft-log`.
+use synod_model_check::{Budget, Opening, Scope};
+use synod_raft::{Body, Index, Outcome, Timer, node::Role};
+use synod_teaching_judge::{Done, Trial, Verdict, explore, library::*, script};
+
+// `borrows` in lab.toml brings these files.
+#[rustfmt::skip]
+mod clients;
+#[rustfmt::skip]
+pub mod cluster;
+use cluster::{Cluster, FullNode, Lab, elect, put, settings};
+
+struct Replication;
+impl Lab for Replication {
+    const NAME: &'static str = "raft-log";
+}
+type Raft = cluster::Raft<Replication>;
+
+const APPEND: &str = "AppendEntries";
+const REPLY: &str = "AppendEntriesReply";
+
+/// §5.3
+pub fn a_follower_takes_entries(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        elect(cluster, 1, &[2])?;
+        cluster.deliver(1, 2, APPEND)?;
+        cluster.expect(cluster.node(2).leader() == Some(NodeId(1)), "n2 should follow n1")?;
+        cluster.expect(has_the_log_of(cluster, 2, 1), "n2 should have n1's entry in its log")?;
+        let matched = Body::AppendEntriesReply { round: 0, outcome: Outcome::Matched { index: Index(1) } };
+        let answers = cluster.on_the_way(2, 1).iter().any(|message| message.body == matched);
+        cluster.expect(answers, "n2 should tell n1 that their logs match up to entry 1")
+    })
+}
+
+/// §5.3
+pub fn a_majority_commits(_: &Trial) -> Verdict {
+    script::<Raft>(5, settings(5), |cluster| {
+        elect(cluster, 1, &[2, 3])?;
+        cluster.call(1, 1, put(1))?;
+        cluster.settle_among(&[1, 2])?;
+        cluster
+            .expect(commits(cluster, 1) == 0, "only two of five have the entries, so none is committed")?;
+        round_trip(cluster, 1, 3)?;
+        cluster.expect(
+            commits(cluster, 1) == 1,
+            "three of five have entry 1 and two have entry 2: n1 should commit entry 1",
+        )?;
+        cluster.deliver(1, 3, APPEND)?;
+        cluster.deliver(3, 1, REPLY)?;
+        cluster
+            .expect(cluster.answer(1).is_some(), "three of five have entry 2, so c1 should be answered")?;
+        // The crash takes every record that the answer did not wait for.
+        cluster.crash(3, 9)?;
+        cluster.boot(3)?;
+        cluster.expect(
+            has_the_log_of(cluster, 3, 1),
+            "n3 has acknowledged entry 2, and must have it after a crash",
+        )?;
+        cluster.fire(1, Timer::Heartbeat)?;
+        cluster.deliver(1, 2, APPEND)?;
+        cluster.expect(
+            commits(cluster, 2) == 2,
+            "the heartbeat says that entry 2 is committed, so n2 should commit it",
+        )
+    })
+}
+
+/// §5.3
+pub fn conflicts_are_overwritten(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        part_the_logs(cluster, 1)?;
+        cluster.settle_among(&[1, 2])?;
+        cluster
+            .expect(has_the_log_of(cluster, 1, 2), "n1's entries of term 1 should have given way to n2's log")
+    })
+}
+
+/// §5.1, §5.3
+pub fn late_messages_change_nothing(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        elect(cluster, 1, &[2])?;
+        cluster.deliver_a_copy(1, 2, APPEND)?;
+        cluster.deliver(2, 1, REPLY)?;
+        cluster.call(1, 1, put(1))?;
+        cluster.deliver_newest(1, 2, APPEND)?;
+        cluster.deliver(1, 2, APPEND)?;
+        cluster.expect(
+            has_the_log_of(cluster, 2, 1),
+            "the late copy conflicts with nothing, so n2 must keep entry 2",
+        )
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        elect(cluster, 1, &[2])?;
+        cluster.fire(2, Timer::Election)?;
+        cluster.deliver(2, 3, "RequestVote")?;
+        round_trip(cluster, 1, 3)?;
+        let is_empty = cluster.node(3).log().last_index() == Index::ZERO;
+        cluster.expect(is_empty, "n3 is in term 2, and must take no entry from the leader of term 1")?;
+        cluster.expect(!cluster.node(1).is_leader(), "n3's answer should have told n1 of term 2")
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        // n2's answer is of term 1, and arrives when n1 leads term 2.
+        elect(cluster, 1, &[2])?;
+        cluster.deliver(1, 2, APPEND)?;
+        cluster.restart(1)?;
+        cluster.fire(1, Timer::Election)?;
+        cluster.deliver_newest(1, 3, "RequestVote")?;
+        cluster.deliver(3, 1, "RequestVoteReply")?;
+        cluster.deliver(2, 1, REPLY)?;
+        cluster.expect(
+            match_index(cluster, 1, 2) == Index::ZERO,
+            "n2's answer is of term 1, and must not count in term 2",
+        )
+    })
+}
+
+/// §5.4.2
+pub fn only_safe_entries_are_committed(_: &Trial) -> Verdict {
+    let mut one_by_one = settings(3);
+    one_by_one.max_entries_per_append = 1;
+    script::<Raft>(3, one_by_one, figure_8)?;
+    script::<Raft>(3, settings(3), |cluster| {
+        // All have entry 1. n1 has another entry 2 than the one that n2 and n3 commit.
+        elect(cluster, 1, &[2])?;
+        round_trip(cluster, 1, 2)?;
+        cluster.call(1, 1, put(1))?;
+        elect(cluster, 2, &[3])?;
+        cluster.settle_among(&[2, 3])?;
+        // The second heartbeat has no entries, and follows entry 1.
+        cluster.fire(2, Timer::Heartbeat)?;
+        cluster.fire(2, Timer::Heartbeat)?;
+        cluster.deliver_newest(2, 1, APPEND)?;
+        cluster.expect(
+            commits(cluster, 1) == 1,
+            "the heartbeat shows that entry 1 matches, so n1 should commit that and no more",
+        )
+    })
+}
+
+/// Figure 8, with three servers: n1's entry of term 1 reaches a majority in term 3, while n2 has one of term 2.
+fn figure_8(cluster: &mut Cluster<'_>) -> Done {
+    elect(cluster, 1, &[2])?;
+    elect(cluster, 2, &[3])?;
+    cluster.restart(1)?;
+    elect(cluster, 1, &[3])?;
+    round_trip(cluster, 1, 3)?;
+    round_trip(cluster, 1, 3)?;
+    let why =
+        "n1 and n3 have entry 1, but it is of an earlier term, and n2 can still be elected and overwrite it";
+    cluster.expect(commits(cluster, 1) == 0, why)?;
+    cluster.settle_among(&[1, 3])?;
+    cluster.expect(
+        commits(cluster, 1) == 2,
+        "n1 and n3 have entry 2 of n1's term, so both entries should be committed",
+    )
+}
+
+/// §5.3
+pub fn a_follower_catches_up_quickly(_: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        part_the_logs(cluster, 4)?;
+        for _ in 0..3 {
+            if !has_the_log_of(cluster, 1, 2) {
+                round_trip(cluster, 2, 1)?;
+            }
+        }
+        let why =
+            "n1 has five entries of one term that conflict, and should have n2's log after three round trips";
+        cluster.expect(has_the_log_of(cluster, 1, 2), why)
+    })
+}
+
+pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    let [n1, n2] = [1, 2].map(NodeId);
+    let opening = vec![
+        Opening::Fire(n1, Timer::Election),
+        Opening::Settle,
+        Opening::Fire(n2, Timer::LeaderContact),
+        Opening::Call(0, n1),
+    ];
+    let budget = Budget { timers: 1, ..Budget::default() };
+    let fires = |timer: &Timer| *timer == Timer::Election;
+    explore::<Raft>(Scope {
+        opening,
+        scripts: vec![vec![put(1)]],
+        fires,
+        ..Scope::new("takeover", "", 3, settings(3), budget)
+    })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Raft>(200).run()
+}
+
+/// n1 gets so many entries of term 1 after its first, and n2 as many of term 2. Then n2 leads term 3.
+fn part_the_logs(cluster: &mut Cluster<'_>, entries: i64) -> Done {
+    for (leader, voter) in [(1, 2), (2, 3)] {
+        elect(cluster, leader, &[voter])?;
+        (0..entries).try_for_each(|value| cluster.call(1, leader, put(value)))?;
+    }
+    cluster.restart(2)?;
+    elect(cluster, 2, &[3])
+}
+
+fn round_trip(cluster: &mut Cluster<'_>, leader: u32, follower: u32) -> Done {
+    cluster.deliver(leader, follower, APPEND)?;
+    cluster.deliver(follower, leader, REPLY)
+}
+
+fn has_the_log_of(cluster: &Cluster<'_>, follower: u32, leader: u32) -> bool {
+    cluster.node(follower).log() == cluster.node(leader).log()
+}
+
+fn commits(cluster: &Cluster<'_>, server: u32) -> u64 {
+    cluster.node(server).commit_index().0
+}
+
+fn match_index(cluster: &Cluster<'_>, leader: u32, follower: u32) -> Index {
+    match &cluster.node(leader).role {
+        Role::Leader(leadership) => leadership.followers.match_index(NodeId(follower)),
+        _ => Index::ZERO,
+    }
+}

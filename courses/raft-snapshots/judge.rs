@@ -1,0 +1,197 @@
+//! The parts of the lab `raft-snapshots`.
+use synod_kv::Value;
+use synod_raft::{Index, Members, Request, Response, Settings, Timer};
+use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, script};
+
+// `borrows` in lab.toml brings these files.
+#[rustfmt::skip]
+mod clients;
+#[rustfmt::skip]
+pub mod cluster;
+use cluster::{Cluster, FullNode, Lab, elect, put, settings};
+
+struct Snapshots;
+impl Lab for Snapshots {
+    const NAME: &'static str = "raft-snapshots";
+    const GOES_BEYOND_FIGURE_2: bool = true;
+}
+type Raft = cluster::Raft<Snapshots>;
+
+fn ids(servers: &[u32]) -> Vec<NodeId> {
+    servers.iter().copied().map(NodeId).collect()
+}
+
+/// §6
+pub fn a_joint_quorum_has_two_majorities(_: &Trial) -> Verdict {
+    let plain = Members::new(&ids(&[1, 2, 3, 4]), &ids(&[5]));
+    let joint = Members { outgoing: ids(&[1, 2, 3]), ..Members::new(&ids(&[3, 4, 5]), &[]) };
+    let cases: [(&Members, &[u32], bool); 7] = [
+        (&plain, &[1, 2, 4], true),
+        (&plain, &[1, 2], false),
+        (&plain, &[1, 2, 5], false),
+        (&joint, &[2, 3, 4], true),
+        (&joint, &[1, 2, 4, 5], true),
+        (&joint, &[3, 4, 5], false),
+        (&joint, &[1, 2, 3], false),
+    ];
+    holds(|| {
+        cases.iter().try_for_each(|(members, servers, is_quorum)| {
+            match members.is_quorum(|id| servers.contains(&id.0)) == *is_quorum {
+                true => Ok(()),
+                false => {
+                    let are = if *is_quorum { "are a" } else { "are no" };
+                    Err(format!("with the members {members}, the servers {servers:?} {are} quorum"))
+                }
+            }
+        })
+    })
+}
+
+fn change_to(voters: &[u32]) -> Request<synod_kv::Command> {
+    Request::ChangeMembers { voters: ids(voters), learners: Vec::new() }
+}
+
+/// n1 is elected, and commits its first entry with n2.
+fn lead(cluster: &mut Cluster<'_>) -> Done {
+    elect(cluster, 1, &[2])?;
+    cluster.settle_among(&[1, 2])
+}
+
+/// §6
+pub fn members_change_in_two_steps(_: &Trial) -> Verdict {
+    let with_a_spare = Settings { spares: ids(&[4]), ..settings(3) };
+    script::<Raft>(4, with_a_spare, |cluster| {
+        lead(cluster)?;
+        cluster.call(1, 1, change_to(&[1, 4]))?;
+        cluster.expect(
+            !cluster.node(1).members().is_joint(),
+            "n4 has not caught up, so n1 should not append C_old,new yet",
+        )?;
+        cluster.settle_among(&[1, 4])?;
+        let are_joint = [1, 4].iter().all(|server| cluster.node(*server).members().is_joint());
+        let why =
+            "n4 has caught up, and C_old,new is not committed without n2 or n3: n1 and n4 should go by it";
+        cluster.expect(are_joint, why)?;
+        cluster.settle_among(&[1, 2])?;
+        let is_new = |members: &Members| !members.is_joint() && members.voters() == ids(&[1, 4]);
+        cluster.expect(
+            is_new(cluster.node(1).members()),
+            "C_old,new is committed, so n1 should append C_new and go by it",
+        )?;
+        cluster.expect(cluster.answer(1).is_none(), "C_new is not committed without n4, so c1 must wait")?;
+        cluster.settle_among(&[1, 4])?;
+        cluster.expect(
+            cluster.answer(1) == Some(&Response::MembersChanged),
+            "C_new is committed, so c1 should be told",
+        )
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        lead(cluster)?;
+        cluster.call(1, 1, change_to(&[1, 2]))?;
+        elect(cluster, 2, &[3])?;
+        cluster.settle_among(&[1, 2])?;
+        let is_back = cluster.node(1).members() == cluster.node(2).members();
+        cluster.expect(is_back, "C_old,new was cut from n1's log, so n1 should go by the first members again")
+    })
+}
+
+/// A snapshot is due after each entry.
+fn compacting() -> Settings {
+    Settings { snapshot_after_bytes: Some(1), ..settings(3) }
+}
+
+fn has_the_write(cluster: &Cluster<'_>, server: u32) -> bool {
+    let server = cluster.node(server);
+    server.state_machine().get(1) == Some(&Value::Number(7)) && server.replicated().sessions().len() == 1
+}
+
+/// §7
+pub fn a_snapshot_survives_a_crash(_: &Trial) -> Verdict {
+    script::<Raft>(3, compacting(), |cluster| {
+        lead(cluster)?;
+        cluster.call(1, 1, put(7))?;
+        cluster.settle_among(&[1, 2])?;
+        // This entry is in the log, and not committed.
+        cluster.call(2, 1, change_to(&[1, 2]))?;
+        cluster.fire(1, Timer::Snapshot)?;
+        let Some(head) = cluster.node(1).log().snapshot().map(|snapshot| snapshot.head.clone()) else {
+            return Err("n1 should have made a snapshot".into());
+        };
+        let why = "n1 has applied two entries, so its snapshot should end at entry 2 of term 1";
+        cluster.expect(head.last == cluster.node(1).log().up_to(Index(2)), why)?;
+        let why = format!("the snapshot should have the members as of entry 2, and has {}", head.members);
+        cluster.expect(head.members == cluster.node(1).first_members, &why)?;
+        cluster.restart(1)?;
+        cluster.expect(
+            has_the_write(cluster, 1),
+            "n1 should have c1's write and session back from its snapshot",
+        )?;
+        let goes_on = [cluster.node(1).commit_index(), cluster.node(1).last_applied()] == [Index(2); 2];
+        cluster.expect(goes_on, "n1 should know that the entries up to 2 are committed and applied")
+    })
+}
+
+/// n2 gets all that the leader n1 has, drops it, and is elected. Its question how much of the snapshot n3 has is then on its way.
+fn leave_n3_behind(cluster: &mut Cluster<'_>) -> Done {
+    cluster.settle_among(&[1, 2])?;
+    cluster.fire(1, Timer::Heartbeat)?;
+    cluster.deliver(1, 2, "AppendEntries")?;
+    cluster.fire(2, Timer::Snapshot)?;
+    elect(cluster, 2, &[3])?;
+    cluster.deliver(2, 3, "AppendEntries")?;
+    cluster.deliver(3, 2, "AppendEntriesReply")
+}
+
+const CHUNK: &str = "InstallSnapshot";
+
+/// §7, Figure 13
+pub fn a_follower_gets_a_snapshot(_: &Trial) -> Verdict {
+    [None, Some(40)].into_iter().try_for_each(|max_bytes_per_message| {
+        script::<Raft>(3, Settings { max_bytes_per_message, ..compacting() }, |cluster| {
+            elect(cluster, 1, &[2])?;
+            cluster.call(1, 1, put(7))?;
+            leave_n3_behind(cluster)?;
+            // Each chunk arrives twice.
+            for _ in 0..20 {
+                if cluster.on_the_way(2, 3).iter().any(|message| message.kind() == CHUNK) {
+                    cluster.deliver_a_copy(2, 3, CHUNK)?;
+                    cluster.deliver(2, 3, CHUNK)?;
+                    cluster.settle_if(|from, to| (from, to) == (3, 2))?;
+                }
+            }
+            cluster.expect(
+                has_the_write(cluster, 3),
+                "n3 should have c1's write and session from n2's snapshot",
+            )?;
+            cluster.settle_among(&[2, 3])?;
+            let has_all = cluster.node(3).log().last() == cluster.node(2).log().last();
+            cluster.expect(
+                has_all,
+                "n3 should have told n2 that it has the snapshot, and got the entry after it",
+            )
+        })
+    })
+}
+
+/// Figure 13, rule 6
+pub fn a_late_snapshot_takes_nothing_back(_: &Trial) -> Verdict {
+    script::<Raft>(3, compacting(), |cluster| {
+        elect(cluster, 1, &[2])?;
+        leave_n3_behind(cluster)?;
+        cluster.deliver(2, 3, CHUNK)?;
+        cluster.deliver(3, 2, "InstallSnapshotReply")?;
+        cluster.deliver_a_copy(2, 3, CHUNK)?;
+        cluster.deliver(3, 2, "AppendEntriesReply")?;
+        cluster.deliver(2, 3, "AppendEntries")?;
+        cluster.deliver(3, 2, "AppendEntriesReply")?;
+        cluster.fire(2, Timer::Heartbeat)?;
+        cluster.deliver(2, 3, "AppendEntries")?;
+        cluster.deliver(2, 3, CHUNK)?;
+        let why = "n3 had applied entry 2, and the late snapshot of entry 1 must not take that back";
+        cluster.expect(cluster.node(3).last_applied() == Index(2), why)
+    })
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Raft>(200).run()
+}
