@@ -1,0 +1,144 @@
+//! The parts of the lab `raft-spec`. Each judges one property: the right Raft keeps it, and one with a bug of `mutants/raft.toml` does not.
+use std::{
+    collections::BTreeMap,
+    sync::{
+        RwLock,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+use synod_raft::{Timer, invariants, invariants::Checked};
+use synod_teaching_judge::{Done, Trial, Verdict, library::*, plant, script};
+
+// `borrows` in lab.toml brings these files.
+#[rustfmt::skip]
+mod clients;
+#[rustfmt::skip]
+pub mod cluster;
+use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};
+
+struct Spec;
+impl Lab for Spec {
+    const NAME: &'static str = "raft-spec";
+
+    fn invariants() -> Box<dyn Invariants<FullNode>> {
+        let property = PROPERTY.read().ok().and_then(|property| *property).expect("`judge` names it");
+        Box::new(Watch { property, before: BTreeMap::new() })
+    }
+}
+type Raft = cluster::Raft<Spec>;
+
+pub fn election_safety(trial: &Trial) -> Verdict {
+    judge(trial, Property::OfTwo(invariants::election_safety), "minority-quorum", |cluster| {
+        cluster.fire(1, Timer::Election)?;
+        cluster.fire(2, Timer::Election)
+    })
+}
+
+pub fn leader_append_only(trial: &Trial) -> Verdict {
+    judge(trial, Property::OfAStep(invariants::leader_append_only), "leader-cuts-its-log", |cluster| {
+        elect(cluster, 1, &[2])?;
+        cluster.restart(1)?;
+        elect(cluster, 1, &[2])?;
+        cluster.deliver(1, 2, "AppendEntries")?;
+        cluster.deliver(2, 1, "AppendEntriesReply")
+    })
+}
+
+pub fn log_matching(trial: &Trial) -> Verdict {
+    judge(trial, Property::OfTwo(invariants::log_matching), "previous-term-not-compared", |cluster| {
+        elect(cluster, 1, &[3])?;
+        elect(cluster, 2, &[3])?;
+        cluster.restart(2)?;
+        elect(cluster, 2, &[3])?;
+        cluster.deliver(2, 1, "AppendEntries")
+    })
+}
+
+pub fn leader_completeness(trial: &Trial) -> Verdict {
+    judge(trial, Property::OfTwo(invariants::leader_completeness), "log-not-compared", elect_an_empty_log)
+}
+
+pub fn state_machine_safety(trial: &Trial) -> Verdict {
+    judge(trial, Property::OfTwo(invariants::state_machine_safety), "log-not-compared", |cluster| {
+        elect_an_empty_log(cluster)?;
+        cluster.settle_among(&[2, 3])
+    })
+}
+
+/// n1 commits an entry with n2. Then n3, which lacks it, asks n2 for its vote.
+fn elect_an_empty_log(cluster: &mut Cluster<'_>) -> Done {
+    elect(cluster, 1, &[2])?;
+    cluster.settle_among(&[1, 2])?;
+    campaign(cluster, 3, &[2])?;
+    if cluster.node(3).is_leader() { Ok(()) } else { campaign(cluster, 3, &[2]) }
+}
+
+/// What looks wrong and is not: two leaders at once, one that lacks committed entries, logs that differ, and a log that is cut.
+fn depose_a_leader(cluster: &mut Cluster<'_>) -> Done {
+    elect(cluster, 1, &[3])?;
+    cluster.call(1, 1, put(1))?;
+    elect(cluster, 2, &[3])?;
+    cluster.settle_among(&[2, 3])?;
+    cluster.settle_among(&[1, 2])
+}
+
+/// `provoke` leads a Raft with this bug to a violation of the property.
+fn judge(
+    trial: &Trial,
+    property: Property,
+    bug: &'static str,
+    provoke: fn(&mut Cluster<'_>) -> Done,
+) -> Verdict {
+    *PROPERTY.write().map_err(|error| error.to_string())? = Some(property);
+    let right = script::<Raft>(3, settings(3), depose_a_leader)
+        .and_then(|()| script::<Raft>(3, settings(3), provoke))
+        .and_then(|()| trial.sweep::<Raft>(20).safety_only().run());
+    right.map_err(|story| story.after("your property rejects a run of the right Raft:"))?;
+    plant(Some(bug));
+    HAS_REJECTED.store(false, Ordering::Relaxed);
+    let wrong = script::<Raft>(3, settings(3), |cluster| {
+        provoke(cluster)?;
+        Err("this run of a wrong Raft violates the property, and your function accepts it".into())
+    });
+    if HAS_REJECTED.load(Ordering::Relaxed) { Ok(()) } else { wrong }
+}
+
+/// A function of the student's.
+#[derive(Clone, Copy)]
+enum Property {
+    /// It gets two servers as they are at one moment.
+    OfTwo(fn(&FullNode, &FullNode) -> Checked),
+    /// It gets one server before and after a step.
+    OfAStep(fn(&FullNode, &FullNode) -> Checked),
+}
+
+/// The property of the part that is being judged. It is the only invariant of that part's runs.
+static PROPERTY: RwLock<Option<Property>> = RwLock::new(None);
+static HAS_REJECTED: AtomicBool = AtomicBool::new(false);
+
+#[derive(Clone)]
+struct Watch {
+    property: Property,
+    /// Each server after its previous step.
+    before: BTreeMap<NodeId, FullNode>,
+}
+
+impl Observer<FullNode> for Watch {
+    fn observe(&mut self, step: &Step<'_, FullNode>, nodes: Nodes<'_, FullNode>) -> Checked {
+        let (Place::Node(id), What::Booted { .. } | What::Handled { .. }) = (step.place, &step.what) else {
+            return Ok(());
+        };
+        let Some(server) = nodes.get(id) else { return Ok(()) };
+        let checked = match self.property {
+            Property::OfTwo(holds) => {
+                let mut others = nodes.iter().filter(|(other, _)| *other != id);
+                others.try_for_each(|(_, other)| holds(server, other).and_then(|()| holds(other, server)))
+            }
+            Property::OfAStep(holds) => {
+                self.before.insert(id, server.clone()).map_or(Ok(()), |before| holds(&before, server))
+            }
+        };
+        checked.inspect_err(|_| HAS_REJECTED.store(true, Ordering::Relaxed))
+    }
+}

@@ -1,0 +1,42 @@
+//! The parts of the lab `raft-tests`. Each runs one test twice: on the right Raft, and on one with a bug of `mutants/raft.toml`.
+use synod_teaching_judge::{Trial, Verdict, holds, plant};
+
+pub fn only_a_majority_elects(_: &Trial) -> Verdict {
+    catches(raft_tests::only_a_majority_elects, "minority-quorum")
+}
+
+pub fn a_voter_compares_logs(_: &Trial) -> Verdict {
+    catches(raft_tests::a_voter_compares_logs, "log-not-compared")
+}
+
+pub fn a_leader_only_appends(_: &Trial) -> Verdict {
+    catches(raft_tests::a_leader_only_appends, "leader-cuts-its-log")
+}
+
+pub fn a_follower_checks_the_previous_entry(_: &Trial) -> Verdict {
+    catches(raft_tests::a_follower_checks_the_previous_entry, "previous-term-not-compared")
+}
+
+pub fn only_a_conflict_deletes(_: &Trial) -> Verdict {
+    catches(raft_tests::only_a_conflict_deletes, "cut-without-conflict")
+}
+
+pub fn old_entries_are_not_committed_by_counting(_: &Trial) -> Verdict {
+    catches(raft_tests::old_entries_are_not_committed_by_counting, "old-term-committed")
+}
+
+fn catches(test: fn(), bug: &'static str) -> Verdict {
+    let passes = || {
+        test();
+        Ok(())
+    };
+    holds(passes).map_err(|story| story.after("your test fails on the right Raft:"))?;
+    plant(Some(bug));
+    if holds(passes).is_err() {
+        return Ok(());
+    }
+    holds(|| {
+        test();
+        Err("your test also passes on a Raft that breaks this rule: it does not get to where the rule matters, or does not look".into())
+    })
+}
