@@ -210,3 +210,44 @@ pub(crate) const SECRET: &str = "SYNOD_SECRET";
 pub(crate) fn cargo() -> OsString {
     env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+    use crate::Checkout;
+
+    /// This judge lets the public seeds pass, and tells any other first seed as its story.
+    const JUDGE: &str = r#"#!/bin/sh
+read -r seed jobs
+if [ "$seed" = 0 ]; then echo null; else echo "{\"text\": \"$seed\", \"steps\": 1}"; fi
+"#;
+
+    #[test]
+    fn a_secret_adds_seeds_of_its_own() {
+        let checkout = Checkout::open(None).unwrap();
+        let project = Project::cut(&checkout, &checkout.lab("ping").unwrap()).unwrap();
+        let folder = env::temp_dir().join(format!("synod-desk-{}", std::process::id()));
+        let program = folder.join("ping/judge");
+        fs::create_dir_all(folder.join("ping")).unwrap();
+        fs::write(&program, JUDGE).unwrap();
+        fs::set_permissions(&program, fs::Permissions::from_mode(0o700)).unwrap();
+        let first_seeds = [None, Some("a"), Some("b")].map(|secret| {
+            let options =
+                DeskOptions { secret: secret.map(String::from), ..DeskOptions::new(folder.clone()) };
+            let desk = Desk {
+                project: &project,
+                options,
+                warnings: Vec::new(),
+                _lock: File::open(&program).unwrap(),
+            };
+            desk.judge(&program, &project.lab.parts[0]).unwrap().map(|story| story.text)
+        });
+        fs::remove_dir_all(folder).unwrap();
+        // Pinned, because a regrade with a later version must use the same seeds.
+        let pinned =
+            [0xaf63_dc4c_8601_ec8c_u64, 0xaf63_df4c_8601_f1a5].map(|digest| Some((digest >> 1).to_string()));
+        assert_eq!(first_seeds, [None, pinned[0].clone(), pinned[1].clone()]);
+    }
+}

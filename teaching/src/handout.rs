@@ -10,9 +10,7 @@ pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
         let needs = if needs.is_empty() { String::new() } else { format!(" (needs {})", needs.join(", ")) };
         parts += &format!("| `{}` | {} | {}{needs} |\n", part.name, part.points, part.holds);
     }
-    let first = &lab.parts[0].name;
     let working = include_str!("../template/working.md")
-        .replace("FIRST", &format!("{first}   # one part"))
         .replace("REFUSED", &REFUSED.map(|word| format!("`{word}`")).join(", "));
     format!(
         "{}

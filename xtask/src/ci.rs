@@ -84,8 +84,10 @@ fn scripts() -> Result<()> {
 }
 
 fn clippy() -> Result<()> {
-    let line = "clippy --locked --workspace --all-targets --features synod-cli/spec -- -D warnings";
-    must_hold(&mut cargo(line))
+    let features = "synod-cli/spec,synod-teaching/grading-tests";
+    must_hold(&mut cargo(&format!(
+        "clippy --locked --workspace --all-targets --features {features} -- -D warnings"
+    )))
 }
 
 fn test() -> Result<()> {
@@ -100,10 +102,11 @@ fn doc() -> Result<()> {
     must_hold(cargo("doc --locked --workspace --no-deps").env("RUSTDOCFLAGS", "-D warnings"))
 }
 
-/// Builds and grades the labs of `courses/`. They share one build of the library, in `labs` of the target folder.
+/// Builds and grades the labs of `courses/`, and then bad submissions. All share one build of the library, in `labs` of the target folder.
 fn labs() -> Result<()> {
-    let mut check = Command::new(built_for_tests("cargo-lab")?);
-    must_hold(check.args(["check", "--desk"]).arg(target()?.join("labs")).current_dir(root()))
+    let package = "--quiet --locked --package synod-teaching --features grading-tests";
+    must_hold(cargo(&format!("run {package} -- check --desk")).arg(target()?.join("labs")))?;
+    must_hold(&mut cargo(&format!("test {package} --test it grading::")))
 }
 
 /// The small scopes are among the tests, and the large ones have a script of their own.

@@ -168,7 +168,8 @@ impl<N: Node> Script<'_, N> {
         let messages = &mut self.outputs.borrow_mut().messages;
         let is_such = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
         let place = messages.iter().position(is_such);
-        let place = place.ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
+        let place =
+            place.ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
         let older = messages.iter().filter(|it| is_such(it)).count() as u32 - 1;
         if !again {
             messages.remove(place);

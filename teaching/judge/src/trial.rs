@@ -179,3 +179,21 @@ pub fn timed<A: Simulated, O: Observer<A::Node>>(
     let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
     Err(Story::of(subject::<A>(), Counterexample { seed: None, nodes, node: settings, violation, course }))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_case_that_fails_is_told_and_the_first_seed_decides_what_is_drawn() {
+        let story = |first_seed| {
+            let case = |nth, draws: &mut Draws| {
+                if nth < 3 { Ok(()) } else { Err(format!("{nth}: {}", draws.bits())) }
+            };
+            Trial { first_seed, jobs: None }.cases(10, case).unwrap_err().text
+        };
+        assert!(story(0).starts_with("3: "));
+        assert_eq!(story(0), story(0));
+        assert_ne!(story(0), story(1_000));
+    }
+}

@@ -1,2 +1,38 @@
 //! The tests of `synod-teaching`. Those in `grading` build submissions, and need the feature `grading-tests`.
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, Output},
+};
+
 mod labs;
+mod verbs;
+mod formats;
+#[cfg(all(feature = "grading-tests", target_os = "linux"))]
+mod grading;
+
+/// An empty folder for one test.
+fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("teaching").join(name);
+    let _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).expect("the target folder can be written");
+    folder
+}
+
+/// `cargo lab` with these words, in this folder.
+fn command(here: &Path, line: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cargo-lab"));
+    command.args(line.split(' ')).current_dir(here).env_remove("SYNOD_SECRET");
+    command
+}
+
+/// The exit code, stdout and stderr of a command.
+fn ended(command: &mut Command) -> (Option<i32>, String, String) {
+    let Output { status, stdout, stderr } = command.output().expect("it can be started");
+    let text = |bytes| String::from_utf8(bytes).expect("it prints text");
+    (status.code(), text(stdout), text(stderr))
+}
+
+fn lab(here: &Path, line: &str) -> (Option<i32>, String, String) {
+    ended(&mut command(here, line))
+}

@@ -1,0 +1,140 @@
+//! Submissions of `ping` are built and graded: good ones, bad ones, and one in several ways.
+use std::{
+    env, fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use serde_json::Value;
+use synod_teaching::{Bodies, Checkout, Project};
+
+use crate::{command, ended, folder, lab};
+
+/// The desk of `cargo x ci`, at which the library is built already.
+fn desk() -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs")
+}
+
+/// Our solution, with this code at the beginning of `on_pong`.
+fn solution(code: &str) -> String {
+    let checkout = Checkout::open(None).unwrap();
+    let solved =
+        Project::cut(&checkout, &checkout.lab("ping").unwrap()).unwrap().solution(Bodies::Reference).unwrap();
+    assert!(solved.contains("let Some(missing)"));
+    solved.replace("let Some(missing)", &format!("{code}\nlet Some(missing)"))
+}
+
+fn hand_in(here: &Path, name: &str, solution: &str) {
+    assert_eq!(lab(here, &format!("start ping {name}")).0, Some(0));
+    fs::write(here.join(name).join("src/solution.rs"), solution).unwrap();
+}
+
+fn grade(here: &Path, line: &str) -> String {
+    let mut grade = command(here, &format!("grade --format json {line} --desk"));
+    // What more optimisation would take to build is longer than all these tests.
+    let (code, grades, error) = ended(grade.arg(desk()).env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "1"));
+    assert_eq!(code, Some(1), "some points are lost: {error}");
+    grades
+}
+
+#[test]
+fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
+    let here = folder("class");
+    let grows = "let mut all = vec![]; while from.0 > 0 { all.push(vec![1_u8; 1 << 20]); core::hint::black_box(&all); }";
+    let recurses =
+        "fn down(n: u64) -> u64 { 1 + core::hint::black_box(down(n + 1)) } core::hint::black_box(down(0));";
+    let prints = "let line = \"x\".repeat(1 << 20); for _ in 0..1024 { println!(\"{line}\"); } return;";
+    let class = [
+        ("good", solution(""), 100, "\"problem\":null,"),
+        ("does-not-compile", solution("let a: u8 = from;"), 0, "it does not compile:\\nerror[E0308]"),
+        ("renames", solution("").replace("on_timeout", "on_timer"), 0, "cannot find value `on_timeout`"),
+        ("loops", solution("if from.0 > 0 { loop {} }"), 10, "did not end within 5 s of processor time"),
+        ("prints", solution(prints), 10, "your code printed"),
+        ("exits", solution("extern crate std; std::process::exit(0);"), 0, "may not have the word `extern`"),
+        ("is-unsafe", solution("unsafe { core::arch::asm!(\"nop\") }"), 0, "usage of an `unsafe` block"),
+        ("grows", solution(grows), 10, "needs more than 256 MiB"),
+        ("recurses", solution(recurses), 10, "overflowed its stack"),
+        ("changes-tests", solution("return;"), 10, "tests/lab.rs differs from the lab's"),
+        ("takes-another-name", solution(""), 100, "Cargo.toml names the lab \\\"raft-election\\\""),
+        ("is-empty", String::new(), 0, "there is no file src/solution.rs"),
+        ("links", String::new(), 0, "a link to a file outside of the submission"),
+    ];
+    for (name, solution, ..) in &class {
+        hand_in(&here, name, solution);
+    }
+    fs::write(here.join("changes-tests/tests/lab.rs"), "fn main() { println!(\"null\") }").unwrap();
+    let manifest = "[package]\nname = \"good\"\nmetadata.synod.lab = \"raft-election\"\n";
+    fs::write(here.join("takes-another-name/Cargo.toml"), manifest).unwrap();
+    for name in ["is-empty", "links"] {
+        fs::remove_file(here.join(name).join("src/solution.rs")).unwrap();
+    }
+    std::os::unix::fs::symlink("../../good/src/solution.rs", here.join("links/src/solution.rs")).unwrap();
+
+    let names = class.each_ref().map(|(name, ..)| *name).join(" ");
+    let text = grade(&here, &format!("{names} --time-limit 5 --memory-limit 256 --jobs 2"));
+    assert!(text.len() < 100_000, "the grades have {} bytes", text.len());
+    let grades: Vec<Value> = serde_json::from_str(&text).unwrap();
+    assert_eq!(grades.len(), class.len());
+    for (grade, (name, _, points, says)) in grades.iter().zip(&class) {
+        let is_right = grade["submission"] == *name && grade["points"] == *points;
+        assert!(
+            is_right && grade.to_string().contains(says),
+            "{name} should get {points} and say {says}: {grade:#}"
+        );
+    }
+}
+
+#[test]
+fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() {
+    let here = folder("same");
+    // Only the sweep has four calls at one server. The subtraction overflows, which a plain release build would let pass.
+    hand_in(&here, "a", &solution("core::hint::black_box(3 - server.waiting.len());"));
+    let first = grade(&here, "a --secret one --jobs 1");
+    assert!(
+        first.contains("\"points\": 75,") && first.contains("attempt to subtract with overflow"),
+        "{first}"
+    );
+    for line in ["a --secret one --jobs 1", "a --secret one --jobs 7", "a --secret one --jobs 2 --release"] {
+        assert_eq!(grade(&here, line), first, "{line}");
+    }
+}
+
+/// The project shares the desk's target folder, in which a solved `ping` has been built.
+#[test]
+fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project() {
+    let here = folder("student");
+    let cargo = |project: &str, line: &str| {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(line.split(' ')).current_dir(here.join(project));
+        ended(cargo.env("CARGO_TARGET_DIR", desk().join("target")))
+    };
+    assert_eq!(lab(&here, "start ping mine").0, Some(0));
+    hand_in(&here, "solved", &solution(""));
+    let (code, told, error) = cargo("solved", "test");
+    assert!(code == Some(0) && told.contains("100 of 100 points"), "{told}{error}");
+
+    let (code, told, error) = cargo("mine", "test --offline");
+    assert!(
+        code != Some(0) && told.contains("not yet implemented: write `on_ping` (src/solution.rs:"),
+        "{told}"
+    );
+    assert!(!error.contains("warning"), "{error}");
+    assert!(told.contains(" synod-failures/a_ping_gets_a_pong.html"), "{told}");
+    let film = fs::read_to_string(here.join("mine/synod-failures/a_ping_gets_a_pong.html")).unwrap();
+    assert!(film.contains("<script"));
+
+    let path = here.join("mine/src/solution.rs");
+    let begun = fs::read_to_string(&path)
+        .unwrap()
+        .replace("todo!(\"write `on_ping`\")", "out.send(from, Msg::Pong(call));");
+    fs::write(&path, begun).unwrap();
+    let (_, _, error) = cargo("mine", "test --offline");
+    let compiled: Vec<&str> = error.lines().filter(|line| line.contains("Compiling")).collect();
+    assert!(
+        compiled.len() == 1 && compiled[0].contains("my-ping"),
+        "only the student's crate is compiled: {error}"
+    );
+    let (code, status, _) =
+        ended(command(&here, "status mine").env("CARGO_TARGET_DIR", desk().join("target")));
+    assert!(code == Some(1) && status.ends_with("\n10 of 100 points\n"), "{status}");
+}

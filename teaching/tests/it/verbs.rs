@@ -1,0 +1,59 @@
+//! The verbs that build nothing, and what all verbs refuse.
+use std::fs;
+
+use crate::{folder, lab};
+
+#[test]
+fn the_list_begins_with_ping_and_says_how_long_our_solution_is() {
+    let (code, list, _) = lab(&folder("list"), "list");
+    let first: Vec<&str> = list.lines().nth(1).unwrap_or_default().split_whitespace().take(4).collect();
+    assert_eq!((code, first), (Some(0), vec!["ping", "15", "minutes", "15"]));
+}
+
+#[test]
+fn a_project_has_its_handout_and_is_never_written_over() {
+    let here = folder("start");
+    assert_eq!(lab(&here, "start ping").0, Some(0));
+    let readme = fs::read_to_string(here.join("ping/README.md")).unwrap();
+    for piece in ["## What you will learn", "Our solution has 15 lines", "| `a_ping_gets_a_pong` | 10 |"] {
+        assert!(readme.contains(piece), "{piece}");
+    }
+    let solution = here.join("ping/src/solution.rs");
+    assert!(fs::read_to_string(&solution).unwrap().contains("todo!(\"write `on_pong`\")"));
+    fs::write(&solution, "// A day's work.").unwrap();
+    let (code, _, error) = lab(&here, "start ping");
+    assert!(code == Some(2) && error.contains("ping exists already"), "{error}");
+    assert_eq!(fs::read_to_string(solution).unwrap(), "// A day's work.");
+}
+
+#[test]
+fn hints_come_level_by_level_for_the_part_that_failed_last() {
+    let here = folder("hint");
+    lab(&here, "start ping .");
+    let (_, first, _) = lab(&here.join("src"), "hint");
+    assert!(first.starts_with("a_ping_gets_a_pong holds if") && !first.contains("\n2. "), "{first}");
+    fs::create_dir(here.join("synod-failures")).unwrap();
+    fs::write(here.join("synod-failures/last"), "lost_pings_are_sent_again").unwrap();
+    let (_, third, _) = lab(&here, "hint --level 3");
+    assert!(third.contains("\n3. Ping each missing server"), "{third}");
+}
+
+#[test]
+fn what_makes_no_sense_is_refused_with_a_remedy() {
+    let here = folder("refused");
+    for (line, why) in [
+        ("start pong", "there is no lab \"pong\"; the labs are "),
+        ("start ../ping", "there is no lab \"../ping\""),
+        ("list --path .", "--path .: there is no checkout of Synod"),
+        ("status", "this folder is no project of a lab"),
+        ("hint --lab ping nothing", "its parts are a_ping_gets_a_pong, "),
+        ("hint --lab ping --level 4", "4 is not in 1..=3"),
+        ("grade nobody", "nobody is no folder"),
+        ("grade .", "say which: --lab NAME"),
+        ("grade . . --format gradescope", "is for one submission"),
+        ("grade . --lab ping --secret=", "the secret is empty"),
+    ] {
+        let (code, _, error) = lab(&here, line);
+        assert!(code == Some(2) && error.contains(why), "{line}: {error}");
+    }
+}
