@@ -1,0 +1,290 @@
+//! The parts of the lab `clocks`. The judge keeps the past of each event as a set, and needs no clock for that.
+use std::{cmp::Ordering, collections::BTreeSet, fmt::Display};
+
+use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Guarantee, Watch};
+use synod_lab::{Disagreement, Draws, Invariants, Simulated, Tolerance, differing, protocol::*};
+use synod_teaching_judge::{Trial, Verdict, script};
+use synod_vector_clock::{CausalBuffer, CausalMessage, Dot, LamportClock, ProcessId, VectorClock};
+
+const PROCESSES: usize = 3;
+
+fn process(place: usize) -> ProcessId {
+    ProcessId(place as u64 + 1)
+}
+
+pub fn lamport_times_follow_causes(trial: &Trial) -> Verdict {
+    trial.cases(300, |nth, draws| {
+        let events = events(nth, draws);
+        let mut clocks: Vec<_> = (0..PROCESSES).map(|at| LamportClock::new(process(at))).collect();
+        let mut stamps = Vec::new();
+        for event in &events {
+            let clock = &mut clocks[event.at];
+            let stamp =
+                if let Some(sent) = event.receives { clock.receive(stamps[sent]) } else { clock.tick() };
+            stamps.push(stamp.map_err(|error| error.to_string())?);
+        }
+        let times: Vec<u64> = stamps.iter().map(|stamp| stamp.time).collect();
+        for (b, event) in events.iter().enumerate() {
+            if let Some(a) = event.past.iter().find(|a| **a != b && times[**a] >= times[b]) {
+                return told(
+                    &format!("e{a} happened before e{b}, and should have a lower time"),
+                    &events,
+                    &times,
+                );
+            }
+        }
+        Ok(())
+    })
+}
+
+pub fn vector_clocks_count_the_past(trial: &Trial) -> Verdict {
+    trial.cases(300, |nth, draws| {
+        let events = events(nth, draws);
+        let stamps = vector_stamps(&events)?;
+        for (number, event) in events.iter().enumerate() {
+            for at in 0..PROCESSES {
+                let count = event.past.iter().filter(|earlier| events[**earlier].at == at).count() as u64;
+                if stamps[number].get(process(at)) != count {
+                    let claim = format!("the clock of e{number} should count {count} for {}", process(at));
+                    return told(&claim, &events, &stamps);
+                }
+            }
+        }
+        Ok(())
+    })
+}
+
+pub fn vector_clocks_tell_concurrency(trial: &Trial) -> Verdict {
+    trial.cases(300, |nth, draws| {
+        let events = events(nth, draws);
+        let stamps = vector_stamps(&events)?;
+        for (a, b) in (0..events.len()).flat_map(|a| (0..events.len()).map(move |b| (a, b))) {
+            let (expected, fact) = match (events[b].past.contains(&a), events[a].past.contains(&b)) {
+                (true, true) => (Some(Ordering::Equal), "is"),
+                (true, false) => (Some(Ordering::Less), "happened before"),
+                (false, true) => (Some(Ordering::Greater), "happened after"),
+                (false, false) => (None, "is concurrent with"),
+            };
+            let found = stamps[a].partial_cmp(&stamps[b]);
+            if found != expected {
+                let claim = format!(
+                    "e{a} {fact} e{b}, so `compare` should give {expected:?}, and it gives {found:?}"
+                );
+                return told(&claim, &events, &stamps);
+            }
+        }
+        Ok(())
+    })
+}
+
+struct Happening {
+    at: usize,
+    /// The earlier event whose message this one receives.
+    receives: Option<usize>,
+    /// The events that happened before this one, and this one.
+    past: BTreeSet<usize>,
+}
+
+/// Draws a run. Later cases are longer, so the first one that fails is short.
+fn events(nth: u64, draws: &mut Draws) -> Vec<Happening> {
+    let mut events: Vec<Happening> = Vec::new();
+    for number in 0..2 + nth as usize / 20 {
+        let at = draws.below(PROCESSES as u64) as usize;
+        let elsewhere: Vec<usize> = (0..number).filter(|earlier| events[*earlier].at != at).collect();
+        let receives = draws.pick(&elsewhere).copied().filter(|_| draws.chance(0.6));
+        let causes = events.iter().rposition(|event| event.at == at).into_iter().chain(receives);
+        let past = causes.flat_map(|cause| events[cause].past.clone()).chain([number]).collect();
+        events.push(Happening { at, receives, past });
+    }
+    events
+}
+
+fn vector_stamps(events: &[Happening]) -> Result<Vec<VectorClock>, String> {
+    let (mut clocks, mut stamps) = (vec![VectorClock::new(); PROCESSES], Vec::new());
+    for event in events {
+        let (clock, own) = (&mut clocks[event.at], process(event.at));
+        let done =
+            if let Some(sent) = event.receives { clock.receive(own, &stamps[sent]) } else { clock.tick(own) };
+        done.map_err(|error| error.to_string())?;
+        stamps.push(clock.clone());
+    }
+    Ok(stamps)
+}
+
+/// Fails with the claim, and a line for each event.
+fn told(claim: &str, events: &[Happening], stamps: &[impl Display]) -> Result<(), String> {
+    let mut story = format!("{claim}\n");
+    for (number, (event, stamp)) in events.iter().zip(stamps).enumerate() {
+        let receipt = event.receives.map(|sent| format!("receives from e{sent}")).unwrap_or_default();
+        story += &format!("\n  e{number:<2} at {}  {receipt:<18} your clock: {stamp}", process(event.at));
+    }
+    Err(story)
+}
+
+pub fn one_sender_keeps_its_order(trial: &Trial) -> Verdict {
+    trial.cases(300, |nth, draws| Group::run(1, 2 + nth / 15, draws))
+}
+
+pub fn an_answer_waits_for_its_question(_: &Trial) -> Verdict {
+    script::<Broadcast>(3, Broadcast::config(3), |cluster| {
+        cluster.call(1, 1, 1)?;
+        cluster.deliver(1, 2, "Messages")?;
+        cluster.call(2, 2, 2)?;
+        cluster.deliver(2, 3, "Messages")?;
+        cluster.deliver(1, 3, "Messages")?;
+        cluster.expect(
+            cluster.node(3).log().messages.len() == 2,
+            "n3 has both messages, and should deliver them",
+        )
+    })
+}
+
+pub fn causes_are_delivered_first(trial: &Trial) -> Verdict {
+    trial.cases(1000, |nth, draws| Group::run(PROCESSES, 4 + nth / 45, draws))
+}
+
+pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    trial.sweep::<Broadcast>(60).run()
+}
+
+/// Processes that broadcast to each other. The body of a message is its place in `sent`.
+#[derive(Default)]
+struct Group {
+    sent: Vec<Sent>,
+    arrived: [BTreeSet<usize>; PROCESSES],
+    delivered: [BTreeSet<usize>; PROCESSES],
+    story: String,
+}
+
+struct Sent {
+    message: CausalMessage<u64>,
+    name: Dot,
+    /// What its sender had delivered before.
+    causes: BTreeSet<usize>,
+}
+
+impl Group {
+    /// In each step, one of the first `senders` processes broadcasts, or any message of another process arrives somewhere.
+    fn run(senders: usize, steps: u64, draws: &mut Draws) -> Result<(), String> {
+        let (mut group, mut buffers) = (Group::default(), vec![CausalBuffer::new(100); PROCESSES]);
+        for _ in 0..steps {
+            let at = draws.below(PROCESSES as u64) as usize;
+            let is_foreign = |number: &usize| group.sent[*number].name.process != process(at);
+            let foreign: Vec<usize> = (0..group.sent.len()).filter(is_foreign).collect();
+            let done = match draws.pick(&foreign) {
+                Some(number) if at >= senders || draws.chance(0.65) => {
+                    group.arrive(at, *number, &mut buffers[at])
+                }
+                _ => group.send(at % senders, &mut buffers[at % senders]),
+            };
+            done.map_err(|claim| format!("{claim}\n{}", group.story))?;
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, at: usize, buffer: &mut CausalBuffer<u64>) -> Result<(), String> {
+        let (own, number) = (process(at), self.sent.len());
+        let earlier = self.sent.iter().filter(|sent| sent.name.process == own).count();
+        let name = Dot { process: own, counter: earlier as u64 + 1 };
+        let message = buffer.send(own, number as u64).map_err(|error| error.to_string())?;
+        self.story += &format!("\n  {own} sends {name} with the clock {}", message.clock);
+        if message.dot() != name || message.body != number as u64 {
+            return Err(format!(
+                "this is message {} of {own}: it should say so, and have the given body",
+                name.counter
+            ));
+        }
+        self.sent.push(Sent { message, name, causes: self.delivered[at].clone() });
+        self.delivered[at].insert(number);
+        Ok(())
+    }
+
+    fn arrive(&mut self, at: usize, number: usize, buffer: &mut CausalBuffer<u64>) -> Result<(), String> {
+        let (own, delivered) = (process(at), &mut self.delivered[at]);
+        self.story += &format!("\n  {own} receives {}", self.sent[number].name);
+        self.arrived[at].insert(number);
+        buffer.receive(self.sent[number].message.clone()).map_err(|error| error.to_string())?;
+        while let Some(message) = buffer.deliver() {
+            let Sent { name, causes, .. } =
+                self.sent.get(message.body as usize).ok_or("nobody sent this body")?;
+            self.story += &format!(", delivers {name}");
+            if let Some(cause) = causes.difference(delivered).next() {
+                return Err(format!("{own} should deliver {} before {name}", self.sent[*cause].name));
+            }
+            if !delivered.insert(message.body as usize) {
+                return Err(format!("{own} should deliver {name} only once"));
+            }
+        }
+        let waiting: Vec<&Sent> = self.arrived[at].difference(delivered).map(|it| &self.sent[*it]).collect();
+        if let Some(due) = waiting.iter().find(|sent| sent.causes.is_subset(delivered)) {
+            return Err(format!("{own} has {} and all its causes, and should deliver it", due.name));
+        }
+        if buffer.waiting() != waiting.len() {
+            return Err(format!(
+                "{own} should keep {} messages waiting, and keeps {}",
+                waiting.len(),
+                buffer.waiting()
+            ));
+        }
+        Ok(())
+    }
+}
+
+type Server = synod_broadcast::Broadcast<u64>;
+
+struct Broadcast;
+
+impl Algorithm for Broadcast {
+    type Node = Server;
+    const NAME: &'static str = "clocks";
+
+    fn config(nodes: u32) -> Config {
+        Config { guarantee: Guarantee::Causal, ..Config::new((1..=nodes).map(NodeId)) }
+    }
+}
+
+impl Simulated for Broadcast {
+    fn request(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
+        u64::from(client.0) << 32 | nth
+    }
+
+    fn invariants() -> Box<dyn Invariants<Server>> {
+        Box::new(Watch::<u64>::default())
+    }
+
+    fn properties(config: &Config) -> &'static [&'static str] {
+        config.guarantee.properties()
+    }
+
+    fn disagreement() -> Option<Disagreement<Server>> {
+        Some(|nodes| differing(nodes, |node| &node.log().names))
+    }
+
+    /// Each server can broadcast alone.
+    fn tolerance(_: u32) -> Tolerance {
+        Tolerance { needed: Some(1), ..Tolerance::default() }
+    }
+
+    fn label(message: &BroadcastMessage<u64>) -> String {
+        match message {
+            BroadcastMessage::Messages(messages) => {
+                let stamped: Vec<_> =
+                    messages.iter().map(|it| format!("{} {}", it.dot(), it.clock)).collect();
+                stamped.join(", ")
+            }
+            BroadcastMessage::Has(names) => format!("Has {}", names.up_to()),
+        }
+    }
+
+    fn caption(event: &BroadcastEvent) -> Option<String> {
+        Some(event.caption())
+    }
+
+    fn ask(_: &u64) -> String {
+        "tell all".into()
+    }
+
+    fn say(name: &Dot) -> String {
+        format!("sent as {name}")
+    }
+}
