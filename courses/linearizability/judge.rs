@@ -1,0 +1,234 @@
+//! The parts of the lab `linearizability`. Synod's own checker says which answers are right.
+use std::collections::BTreeSet;
+
+use linearizability::{Call, INITIAL, Model, Op, Output, broken_keys, can_be_next, explains, linearize};
+use synod_lab::Draws;
+use synod_linearizability as library;
+use synod_teaching_judge::{Done, Trial, Verdict, holds};
+
+pub fn real_time_limits_the_order(trial: &Trial) -> Verdict {
+    trial.cases(300, |nth, draws| {
+        let (history, order) = recorded(1 + nth / 40, 0.2, draws);
+        let done = &order[..draws.below(order.len() as u64 + 1) as usize];
+        let placed: Vec<bool> = (0..history.len()).map(|call| done.contains(&call)).collect();
+        // If every call writes the same, then times alone decide whether an order explains the history.
+        let written = |(time, _)| (time, Output::Written);
+        let writes = |call: &Call| Call { op: Op::Write(1), returned: call.returned.map(written), ..*call };
+        let writes = translated(&history.iter().map(writes).collect::<Vec<_>>())?;
+        let mut missing: Vec<usize> = (0..history.len()).filter(|call| !placed[*call]).collect();
+        missing.sort_by_key(|call| history[*call].called);
+        let can_follow = |next: &usize| {
+            let rest = missing.iter().filter(|call| *call != next);
+            library::verify(&writes, &done.iter().chain([next]).chain(rest).copied().collect::<Vec<_>>())
+                .is_ok()
+        };
+        let expected: Vec<usize> =
+            (0..history.len()).filter(|call| !placed[*call]).filter(can_follow).collect();
+        let mut found = can_be_next(&history, &placed);
+        found.sort_unstable();
+        let claim = format!(
+            "after the calls {done:?}, those that can be next are {expected:?}, and you say {found:?}"
+        );
+        expect(found == expected, &claim, &history)
+    })
+}
+
+pub fn an_order_is_verified(trial: &Trial) -> Verdict {
+    trial.cases(1000, |nth, draws| {
+        let (history, mut order) = recorded(1 + nth / 130, 0.2, draws);
+        let [one, other] = [(); 2].map(|()| draws.below(order.len() as u64) as usize);
+        match draws.below(5) {
+            _ if order.is_empty() => {}
+            0 => drop(order.remove(one)),
+            1 => order.insert(one, order[other]),
+            2 | 3 => order.swap(one, other),
+            _ => {}
+        }
+        let expected = library::verify(&translated(&history)?, &order).is_ok();
+        let does = if expected { "explains" } else { "does not explain" };
+        let claim = format!("the order {order:?} {does} this history, and you say {}", !expected);
+        expect(explains(&history, &order, &mut Model::fresh()) == expected, &claim, &history)
+    })
+}
+
+pub fn an_order_is_found(trial: &Trial) -> Verdict {
+    trial.cases(1000, |nth, draws| is_decided(&doubtful(1 + nth / 125, 0.0, draws)))
+}
+
+pub fn a_call_may_lack_its_answer(trial: &Trial) -> Verdict {
+    trial.cases(1000, |nth, draws| is_decided(&doubtful(1 + nth / 125, 0.3, draws)))
+}
+
+pub fn the_search_does_not_repeat_itself(trial: &Trial) -> Verdict {
+    // Both values were written, but nothing is written between the two reads.
+    let call = |op, called, at, output| Call { key: 'x', op, called, returned: Some((at, output)) };
+    let mut history: Vec<Call> =
+        (1..=10).map(|nth| call(Op::Write(nth), nth, 10 + nth, Output::Written)).collect();
+    history.extend([call(Op::Read, 21, 22, Output::Value(4)), call(Op::Read, 23, 24, Output::Value(7))]);
+    holds(|| is_decided(&history))
+        .map_err(|story| story.after("ten writes overlap, and two reads after them disagree:"))?;
+    let long = trial.cases(10, |_, draws| is_decided(&doubtful(200, 0.0, draws)));
+    long.map_err(|story| story.after("in a history of 200 calls, of which at most 3 overlap:"))
+}
+
+/// Herlihy and Wing, §3.1
+pub fn each_register_is_checked_by_itself(trial: &Trial) -> Verdict {
+    trial.cases(300, |nth, draws| {
+        let (mut history, mut expected) = (Vec::new(), BTreeSet::new());
+        for (offset, key) in (0..).zip(['x', 'y', 'z']) {
+            let calls = doubtful(1 + nth / 75, 0.1, draws);
+            if an_order(&calls)?.is_none() {
+                expected.insert(key);
+            }
+            // The registers take turns on the time line, so that no two times are equal.
+            let spread = |time| time * 3 + offset;
+            history.extend(calls.into_iter().map(|call| {
+                let returned = call.returned.map(|(time, output)| (spread(time), output));
+                Call { key, called: spread(call.called), returned, ..call }
+            }));
+        }
+        draws.shuffle(&mut history);
+        let found = broken_keys(&history, &mut Model::fresh());
+        expect(
+            found == expected,
+            &format!("the broken keys are {expected:?}, and you say {found:?}"),
+            &history,
+        )
+    })
+}
+
+/// Holds `linearize` to the verdict of the library. Any order is accepted that explains the history.
+fn is_decided(history: &[Call]) -> Done {
+    let claim = match (linearize(history, &mut Model::fresh()), an_order(history)?) {
+        (None, None) => return Ok(()),
+        (None, Some(order)) => format!("you find no order, and {order:?} explains this history"),
+        (Some(order), None) => format!("this history is not linearizable, and you give the order {order:?}"),
+        (Some(order), Some(_)) if library::verify(&translated(history)?, &order).is_ok() => return Ok(()),
+        (Some(order), Some(right)) => {
+            format!("your order {order:?} does not explain this history, and {right:?} does")
+        }
+    };
+    expect(false, &claim, history)
+}
+
+fn an_order(history: &[Call]) -> Done<Option<Vec<usize>>> {
+    match library::check(&translated(history)?, &library::Options::default()) {
+        library::Verdict::Linearizable { order } => Ok(Some(order)),
+        library::Verdict::NotLinearizable(_) => Ok(None),
+        _ => Err("the lab has made a history that it cannot decide".into()),
+    }
+}
+
+/// The history as the library reads it. There, a register holds nothing at first, and each call has a client of its own.
+fn translated(history: &[Call]) -> Done<library::History> {
+    let number = |value: u64| library::Value::from(value as i64);
+    let mut operations = (0..).zip(history).map(|(client, call)| {
+        let op = match call.op {
+            Op::Read => library::Op::Read,
+            Op::Write(value) => library::Op::Write(number(value)),
+            Op::Cas { from, to } => library::Op::Cas { from: number(from), to: number(to) },
+        };
+        let operation = library::Operation::called(client, call.called, op);
+        match call.returned {
+            None => operation,
+            Some((at, Output::Written | Output::Value(INITIAL))) => {
+                operation.returned(at, library::Output::Null)
+            }
+            Some((at, Output::Value(value))) => operation.returned(at, library::Output::Value(number(value))),
+            Some((at, Output::Set(has_set))) => operation.returned(at, library::Output::Bool(has_set)),
+        }
+    });
+    let mut builder = library::HistoryBuilder::default().data_type(library::DataType::CasRegister);
+    let pushed = operations.try_for_each(|operation| builder.push(operation));
+    pushed.and_then(|()| builder.finish()).map_err(|error| error.to_string())
+}
+
+/// Records so many calls of a correct register, of which at most three are open at a time. `lost` is the chance that a request is lost, and
+/// also that an answer is. Returns the history, and the order in which calls took effect.
+fn recorded(calls: u64, lost: f64, draws: &mut Draws) -> (Vec<Call>, Vec<usize>) {
+    let mut history = vec![Call { key: 'x', op: Op::Read, called: 0, returned: None }; calls as usize];
+    let mut unborn: Vec<usize> = (0..history.len()).collect();
+    draws.shuffle(&mut unborn);
+    let (mut open, mut order) = (Vec::<(usize, Option<Output>)>::new(), Vec::new());
+    let (mut value, mut time) = (INITIAL, 0);
+    while !open.is_empty() || !unborn.is_empty() {
+        let begins = open.is_empty() || open.len() < 3 && draws.chance(0.5);
+        if let Some(call) = unborn.pop_if(|_| begins) {
+            let [from, to] = [(); 2].map(|()| 1 + draws.below(3));
+            let ops = [Op::Read, Op::Read, Op::Write(to), Op::Write(to), Op::Cas { from, to }];
+            time += 1;
+            (history[call].op, history[call].called) = (ops[draws.below(5) as usize], time);
+            open.push((call, None));
+            continue;
+        }
+        match open.swap_remove(draws.below(open.len() as u64) as usize) {
+            _ if draws.chance(lost) => {}
+            (call, Some(output)) => {
+                time += 1;
+                history[call].returned = Some((time, output));
+            }
+            (call, None) => {
+                let output;
+                (value, output) = match history[call].op {
+                    Op::Read => (value, Output::Value(value)),
+                    Op::Write(new) => (new, Output::Written),
+                    Op::Cas { from, to } => {
+                        (if value == from { to } else { value }, Output::Set(value == from))
+                    }
+                };
+                order.push(call);
+                open.push((call, Some(output)));
+            }
+        }
+    }
+    (history, order)
+}
+
+/// A recorded history in which one answer may be changed. It may be linearizable nevertheless.
+fn doubtful(calls: u64, lost: f64, draws: &mut Draws) -> Vec<Call> {
+    let (mut history, _) = recorded(calls, lost, draws);
+    match &mut history[draws.below(calls) as usize].returned {
+        Some((_, Output::Value(value))) => *value = draws.below(4),
+        Some((_, Output::Set(has_set))) => *has_set = draws.chance(0.5),
+        _ => {}
+    }
+    history
+}
+
+/// A story draws a history of at most so many calls.
+const MOST_DRAWN: usize = 20;
+
+/// Fails with the claim and a picture of the history, unless the claim holds.
+fn expect(holds: bool, claim: &str, history: &[Call]) -> Done {
+    if holds {
+        return Ok(());
+    }
+    if history.len() > MOST_DRAWN {
+        return Err(claim.to_owned());
+    }
+    let times = history.iter().flat_map(|call| [Some(call.called), call.returned.map(|(time, _)| time)]);
+    let times: BTreeSet<u64> = times.flatten().collect();
+    let column = |time| 2 * times.range(..time).count();
+    let mut story = format!("{claim}\n");
+    for (number, call) in history.iter().enumerate() {
+        let asked = match call.op {
+            Op::Read => format!("read {}", call.key),
+            Op::Write(value) => format!("write {} {value}", call.key),
+            Op::Cas { from, to } => format!("cas {} {from} to {to}", call.key),
+        };
+        let (told, end, mark) = match call.returned {
+            None => (", no answer".into(), 2 * times.len(), '…'),
+            Some((time, Output::Written)) => (String::new(), column(time), '┤'),
+            Some((time, Output::Value(value))) => (format!(": {value}"), column(time), '┤'),
+            Some((time, Output::Set(has_set))) => (format!(": {has_set}"), column(time), '┤'),
+        };
+        let begin = column(call.called);
+        story += &format!(
+            "\n  {number:>2}  {:<24}{}├{}{mark}",
+            asked + &told,
+            " ".repeat(begin),
+            "─".repeat(end - begin - 1)
+        );
+    }
+    Err(story)
+}
