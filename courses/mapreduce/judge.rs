@@ -81,6 +81,18 @@ pub fn a_job_runs(_: &Trial) -> Verdict {
     })
 }
 
+pub fn a_released_result_is_kept(_: &Trial) -> Verdict {
+    begun(1, job(1, 1), None, |cluster| {
+        cluster.fire(2, Timer::Work)?;
+        cluster.deliver(2, 1, "Completed")?;
+        cluster.deliver(1, 2, "Release")?;
+        // The crash takes every record that the release did not wait for.
+        cluster.crash(1, 9)?;
+        cluster.boot(1)?;
+        cluster.expect(busy(cluster, Phase::Map).is_empty(), "n1 has released n2, and still waits for its report")
+    })
+}
+
 /// §3.3
 pub fn a_dead_worker_is_replaced(_: &Trial) -> Verdict {
     for has_committed in [false, true] {
