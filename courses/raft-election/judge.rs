@@ -203,5 +203,5 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
-    trial.sweep::<Raft>(200).run()
+    trial.sweep::<Raft>(500).run()
 }

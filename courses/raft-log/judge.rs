@@ -189,7 +189,7 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
-    trial.sweep::<Raft>(200).run()
+    trial.sweep::<Raft>(500).run()
 }
 
 /// n1 gets so many entries of term 1 after its first, and n2 as many of term 2. Then n2 leads term 3.

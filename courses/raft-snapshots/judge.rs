@@ -193,5 +193,5 @@ pub fn a_late_snapshot_takes_nothing_back(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
-    trial.sweep::<Raft>(200).run()
+    trial.sweep::<Raft>(500).run()
 }

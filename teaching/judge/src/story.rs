@@ -17,7 +17,7 @@ pub struct Story {
     pub text: String,
     /// How many rows its diagram shows, or how many lines it has if there is no diagram.
     pub steps: usize,
-    run: Option<Box<(&'static Subject, Counterexample)>>,
+    pub(crate) run: Option<Box<(&'static Subject, Counterexample)>>,
 }
 
 /// A run that depends on its times is drawn with so many rows. Its heartbeats are counted and not drawn.

@@ -177,7 +177,11 @@ pub fn timed<A: Simulated, O: Observer<A::Node>>(
         return Ok(());
     };
     let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
-    Err(Story::of(subject::<A>(), Counterexample { seed: None, nodes, node: settings, violation, course }))
+    let story =
+        Story::of(subject::<A>(), Counterexample { seed: None, nodes, node: settings, violation, course });
+    // That line describes a drawn configuration, and would say "no faults" of a run that follows a scenario.
+    let lines: Vec<&str> = story.text.lines().filter(|line| !line.starts_with("  it needs timing")).collect();
+    Err(Story { text: lines.join("\n"), ..story })
 }
 
 #[cfg(test)]
