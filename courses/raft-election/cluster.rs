@@ -3,7 +3,9 @@ use std::{marker::PhantomData, time::Duration};
 
 use synod_kv::{Command, Output, Store, Value};
 use synod_lab::{
-    Draws, Invariants, Promise, Simulated, Tolerance, key_value,
+    Draws, Invariants, Promise, Simulated, Tolerance,
+    film::Holds,
+    key_value,
     load::{Load, Words},
     protocol::*,
 };
@@ -11,7 +13,7 @@ use synod_raft::{Config, RaftEvent, RaftMessage, Request, Response, Server, Sett
 use synod_simulator::KnobError;
 use synod_teaching_judge::{Done, Script};
 
-use crate::clients;
+use crate::{clients, rows};
 
 pub type FullNode = Server<Store>;
 pub type Cluster<'a> = Script<'a, FullNode>;
@@ -96,6 +98,10 @@ impl<L: Lab> Simulated for Raft<L> {
 
     fn is_favourite(node: &FullNode) -> bool {
         node.is_leader()
+    }
+
+    fn holds() -> Option<Box<dyn Holds<FullNode>>> {
+        Some(Box::new(|node: &FullNode| rows::log(node, Command::to_string)))
     }
 
     fn label(message: &RaftMessage<Command>) -> String {

@@ -6,9 +6,11 @@ use synod_raft::{Body, RaftMessage, RoleName, Term, Timer};
 use synod_simulator::{Config, LivenessGoal};
 use synod_teaching_judge::{CLAIM, Done, Trial, Verdict, explore, library::*, script, timed};
 
-// `borrows` in lab.toml brings this file.
+// `borrows` in lab.toml brings these files.
 #[rustfmt::skip]
 mod clients;
+#[rustfmt::skip]
+mod rows;
 pub mod cluster;
 use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};
 

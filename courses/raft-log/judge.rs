@@ -7,6 +7,8 @@ use synod_teaching_judge::{Done, Trial, Verdict, explore, library::*, script};
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
+mod rows;
+#[rustfmt::skip]
 pub mod cluster;
 use cluster::{Cluster, FullNode, Lab, elect, put, settings};
 

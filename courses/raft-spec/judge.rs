@@ -14,6 +14,8 @@ use synod_teaching_judge::{Done, Trial, Verdict, library::*, plant, script};
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
+mod rows;
+#[rustfmt::skip]
 pub mod cluster;
 use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};
 

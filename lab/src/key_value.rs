@@ -12,6 +12,7 @@ use crate::{
     promise::Promise,
 };
 
+#[cfg(feature = "raft")]
 pub(crate) mod short;
 
 /// The load of clients if nobody asks for another. Half of the calls read, and most are about few of the ten keys. No value is
