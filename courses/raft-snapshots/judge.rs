@@ -7,6 +7,8 @@ use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, script};
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
+mod rows;
+#[rustfmt::skip]
 pub mod cluster;
 use cluster::{Cluster, FullNode, Lab, elect, put, settings};
 
@@ -193,5 +195,5 @@ pub fn a_late_snapshot_takes_nothing_back(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
-    trial.sweep::<Raft>(200).run()
+    trial.sweep::<Raft>(500).run()
 }

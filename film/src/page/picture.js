@@ -21,6 +21,7 @@ export class Picture {
       farthest = Math.max(farthest, packets.end[packet] >= 0 ? packets.end[packet] : steps.count - 1);
       this.reach[place] = farthest;
     });
+    this.captioned = new Set(film.captions.map(([step]) => step));
     this.counts = new Map();
     for (let step = 0; step < steps.count; step++) {
       for (const [name] of events(film, step)) this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
@@ -119,7 +120,8 @@ export class Picture {
     const bottom = this.top + film.nodes * this.lane;
     film.faults.forEach((fault, place) => {
       if (fault.start > this.last || fault.end < this.first) return;
-      const x = scale.x(fault.start), width = Math.max(2, scale.x(fault.end) - x), y = AXIS + this.rows[place] * FAULT;
+      const x = scale.x(fault.start), y = AXIS + this.rows[place] * FAULT;
+      const width = Math.max(2, (fault.isOpen ? MARGIN + scale.width : scale.x(fault.end)) - x);
       if (fault.isCut) {
         pen.fillStyle = colors.soft;
         pen.globalAlpha = 0.35;
@@ -132,12 +134,24 @@ export class Picture {
         }
         pen.fillStyle = colors.bad;
         pen.fillRect(x, y + FAULT - 3, width, 2);
+        this.drawWalls(fault, Math.max(x, MARGIN), Math.min(x + width, MARGIN + scale.width));
       } else {
         pen.fillStyle = colors.quiet;
         pen.fillRect(x, y, 1, height - y);
       }
       this.labels.put(fault.text, [[Math.max(x, MARGIN) + 4, y + FAULT / 2 - 2]], fault.isCut ? colors.bad : colors.ink);
     });
+  }
+
+  // A thick line between neighbouring lanes that a partition has on different sides.
+  drawWalls({ sides }, from, to) {
+    const { pen, colors, film } = this;
+    // A node that is on neither of two sides bridges them.
+    const isApart = (lane) => sides.get(lane) !== sides.get(lane + 1) && [lane, lane + 1].every((it) => sides.has(it) || [...sides.values()][0] === 'cut off');
+    pen.fillStyle = colors.bad;
+    for (let lane = 0; lane + 1 < film.nodes; lane++) {
+      if (isApart(lane)) pen.fillRect(from, this.y(lane) + this.lane / 2 - 1.5, to - from, 3);
+    }
   }
 
   // A band says role and epoch: the more a role is worth, the fuller the band.
@@ -363,6 +377,8 @@ export class Picture {
       // What a crash took is often what went wrong.
       const lost = film.steps.kind[step] === KIND.crashed ? lostRecords(film, step) : 0;
       if (lost) found.push({ count: 0, step, lane, text: `${plural(lost, 'record')} lost` });
+      // A class is shown only the steps that are worth a word.
+      if (film.lecture && !this.captioned.has(step)) continue;
       for (const event of events(film, step)) {
         const count = step === chosen.step ? 0 : this.counts.get(event[0]);
         found.push({ count, step, lane, text: film.spec ? event[0] : caption(event) });
