@@ -89,7 +89,10 @@ pub fn a_released_result_is_kept(_: &Trial) -> Verdict {
         // The crash takes every record that the release did not wait for.
         cluster.crash(1, 9)?;
         cluster.boot(1)?;
-        cluster.expect(busy(cluster, Phase::Map).is_empty(), "n1 has released n2, and still waits for its report")
+        cluster.expect(
+            busy(cluster, Phase::Map).is_empty(),
+            "n1 has released n2, and still waits for its report",
+        )
     })
 }
 
