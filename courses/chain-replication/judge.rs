@@ -1,14 +1,14 @@
 //! The parts of the lab `chain-replication`. In the scripts, the chain is n1, n2, n3, and n4 is the master.
 use std::collections::BTreeSet;
 
-use synod_chain_replication::{ChainEvent, ChainMessage, Config, Index, RoleName, Timer, Watch};
+use synod_chain_replication::{ChainEvent, ChainMessage, Config, Entry, Index, RoleName, Timer, Watch};
 use synod_kv::{Command, Store, Value};
-use synod_lab::{Draws, Invariants, Promise, Simulated, Tolerance, key_value, protocol::*};
+use synod_lab::{Draws, Invariants, Promise, Simulated, Tolerance, film, key_value, protocol::*};
 use synod_model_check::{Budget, Opening, Scope};
 use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
 
-type Server = synod_chain_replication::Chain<Store>;
-type Cluster<'a> = Script<'a, Server>;
+type ChainNode = synod_chain_replication::Chain<Store>;
+type Cluster<'a> = Script<'a, ChainNode>;
 
 const SERVERS: [u32; 3] = [1, 2, 3];
 const MASTER: u32 = 4;
@@ -166,7 +166,7 @@ fn spare(nodes: u32) -> u32 {
 }
 
 impl Algorithm for Chain {
-    type Node = Server;
+    type Node = ChainNode;
     const NAME: &'static str = "chain-replication";
     const LEAST_NODES: u32 = 2;
 
@@ -184,11 +184,11 @@ impl Simulated for Chain {
         key_value::command(client, nth, draws)
     }
 
-    fn promise() -> Promise<Server> {
+    fn promise() -> Promise<ChainNode> {
         key_value::promise()
     }
 
-    fn invariants() -> Box<dyn Invariants<Server>> {
+    fn invariants() -> Box<dyn Invariants<ChainNode>> {
         Box::new(Watch::<Store>::default())
     }
 
@@ -204,13 +204,23 @@ impl Simulated for Chain {
         }
     }
 
-    fn is_favourite(server: &Server) -> bool {
+    fn is_favourite(server: &ChainNode) -> bool {
         matches!(server.role(), RoleName::Head | RoleName::Tail)
     }
 
     /// Messages of two entries overlap in more ways than long ones.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         Config { max_entries_per_update: if draws.chance(0.5) { 2 } else { 64 }, ..Self::config(nodes) }
+    }
+
+    fn holds() -> Option<Box<dyn film::Holds<ChainNode>>> {
+        Some(Box::new(|server: &ChainNode| {
+            let update = |entry: &Entry<Command>| film::Cell::new(&*entry.command, film::Status::Pending);
+            vec![
+                film::Row::list("acked", [server.acked()]),
+                film::Row::new("Sent", server.sent().map(update).collect()),
+            ]
+        }))
     }
 
     fn label(message: &ChainMessage<Store>) -> String {

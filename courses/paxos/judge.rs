@@ -1,5 +1,5 @@
 //! The parts of the lab `paxos`.
-use synod_lab::{Draws, Invariants, Simulated, protocol::*};
+use synod_lab::{Draws, Invariants, Simulated, film, protocol::*};
 use synod_model_check::{Budget, Opening, Scope};
 use synod_paxos::{
     Ballot,
@@ -7,8 +7,13 @@ use synod_paxos::{
 };
 use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
 
-type Server = single::Paxos<u64>;
-type Cluster<'a> = Script<'a, Server>;
+// `borrows` in lab.toml brings this file.
+#[rustfmt::skip]
+mod rows;
+
+type Proposal = u64;
+type PaxosNode = single::Paxos<Proposal>;
+type Cluster<'a> = Script<'a, PaxosNode>;
 
 /// §2.2, phase 1
 pub fn a_ballot_gets_promises(_: &Trial) -> Verdict {
@@ -204,7 +209,7 @@ fn proposed(cluster: &Cluster<'_>, proposer: u32, acceptor: u32) -> Option<u64> 
 struct Paxos;
 
 impl Algorithm for Paxos {
-    type Node = Server;
+    type Node = PaxosNode;
     const NAME: &'static str = "paxos";
 
     fn config(nodes: u32) -> Config {
@@ -218,7 +223,7 @@ impl Simulated for Paxos {
         u64::from(client.0) * 10
     }
 
-    fn invariants() -> Box<dyn Invariants<Server>> {
+    fn invariants() -> Box<dyn Invariants<PaxosNode>> {
         Box::new(Watch::<u64>::default())
     }
 
@@ -226,8 +231,12 @@ impl Simulated for Paxos {
         single::invariants::PROPERTIES
     }
 
-    fn is_favourite(server: &Server) -> bool {
+    fn is_favourite(server: &PaxosNode) -> bool {
         server.phase() != Phase::Idle
+    }
+
+    fn holds() -> Option<Box<dyn film::Holds<PaxosNode>>> {
+        Some(Box::new(rows::register))
     }
 
     fn label(message: &PaxosMessage<u64>) -> String {

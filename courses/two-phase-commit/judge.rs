@@ -290,6 +290,16 @@ impl Simulated for Commit {
         !node.voting.is_empty() || !node.unacknowledged.is_empty()
     }
 
+    fn holds() -> Option<Box<dyn film::Holds<TwoPhase>>> {
+        Some(Box::new(|node: &TwoPhase| {
+            vec![
+                film::Row::list("in doubt", node.branches().prepared().map(|(txn, _)| txn)),
+                film::Row::list("collects votes", node.voting.keys()),
+                film::Row::list("remembers commits", node.persistent.committed.keys()),
+            ]
+        }))
+    }
+
     fn label(message: &TwoPhaseMessage) -> String {
         message.to_string()
     }
