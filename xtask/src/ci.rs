@@ -7,7 +7,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use crate::{
-    command::{Missing, TESTS, built_for_tests, cargo, must_hold, optimised, root, target},
+    command::{Missing, TESTS, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target},
     determinism, licences,
 };
 
@@ -32,6 +32,11 @@ pub(crate) const STEPS: &[Step] = &[
     Step { name: "alone", asks: "do `protocol` and `raft` build without the others' features?", run: alone },
     Step { name: "doc", asks: "does the documentation build, with all its links?", run: doc },
     Step { name: "determinism", asks: "do debug and release write the same bytes?", run: determinism::run },
+    Step {
+        name: "labs",
+        asks: "does each course lab give its solution all points, and its mistakes not? (minutes)",
+        run: labs,
+    },
     Step { name: "check", asks: "do the medium scopes of the model checker hold? (minutes)", run: check },
     Step {
         name: "conform",
@@ -60,7 +65,8 @@ pub(crate) fn run(steps: &[&Step]) -> Result<()> {
 }
 
 fn fmt() -> Result<()> {
-    must_hold(&mut cargo("fmt --all --check"))
+    must_hold(&mut cargo("fmt --all --check"))?;
+    must_hold(rustfmt_of_labs()?.arg("--check"))
 }
 
 fn lock() -> Result<()> {
@@ -78,8 +84,10 @@ fn scripts() -> Result<()> {
 }
 
 fn clippy() -> Result<()> {
-    let line = "clippy --locked --workspace --all-targets --features synod-cli/spec -- -D warnings";
-    must_hold(&mut cargo(line))
+    let features = "synod-cli/spec,synod-teaching/grading-tests";
+    must_hold(&mut cargo(&format!(
+        "clippy --locked --workspace --all-targets --features {features} -- -D warnings"
+    )))
 }
 
 fn test() -> Result<()> {
@@ -92,6 +100,13 @@ fn alone() -> Result<()> {
 
 fn doc() -> Result<()> {
     must_hold(cargo("doc --locked --workspace --no-deps").env("RUSTDOCFLAGS", "-D warnings"))
+}
+
+/// Builds and grades the labs of `courses/`, and then bad submissions. All share one build of the library, in `labs` of the target folder.
+fn labs() -> Result<()> {
+    let package = "--quiet --locked --package synod-teaching --features grading-tests";
+    must_hold(cargo(&format!("run {package} -- check --desk")).arg(target()?.join("labs")))?;
+    must_hold(&mut cargo(&format!("test {package} --test it grading::")))
 }
 
 /// The small scopes are among the tests, and the large ones have a script of their own.
