@@ -43,7 +43,13 @@ pub fn a_majority_elects(_: &Trial) -> Verdict {
     script::<Raft>(5, settings(5), |cluster| {
         cluster.fire(1, Timer::Election)?;
         cluster.fire(5, Timer::Election)?;
-        ask(cluster, 1, 2, true, "n2 has not voted in term 1, and should vote for n1")?;
+        ask(
+            cluster,
+            1,
+            2,
+            true,
+            "n2 has not voted in term 1, and n1's log is as up-to-date as its own: it should vote for n1",
+        )?;
         cluster.deliver_a_copy(2, 1, "RequestVoteReply")?;
         cluster.deliver(2, 1, "RequestVoteReply")?;
         ask(cluster, 1, 5, false, "n5 has voted for itself, and should refuse n1")?;
@@ -68,10 +74,17 @@ pub fn one_vote_a_term(_: &Trial) -> Verdict {
         cluster.lose(3, 1, "RequestVoteReply")?;
         ask(cluster, 1, 3, true, "n1 asks again, and n3 should repeat its vote")?;
         cluster.deliver(3, 1, "RequestVoteReply")?;
+        ask(cluster, 2, 3, false, "n3 has voted for n1 in term 1, and should refuse n2")
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        cluster.fire(1, Timer::Election)?;
+        cluster.fire(2, Timer::Election)?;
+        ask(cluster, 1, 3, true, "n3 has not voted in term 1, and should vote for n1")?;
+        cluster.deliver(3, 1, "RequestVoteReply")?;
         // The crash takes every record that the answer did not wait for.
         cluster.crash(3, 9)?;
         cluster.boot(3)?;
-        ask(cluster, 2, 3, false, "n3 has voted for n1 in term 1, and should refuse n2")
+        ask(cluster, 2, 3, false, "n3 voted for n1 in term 1 before its crash, and should refuse n2")
     })
 }
 
@@ -98,7 +111,19 @@ pub fn the_later_term_wins(_: &Trial) -> Verdict {
         cluster.deliver(2, 1, "RequestVote")?;
         let server = cluster.node(1);
         let follows = server.current_term() == Term(3) && server.role_name() == RoleName::Follower;
-        cluster.expect(follows, "n1 has heard of term 3, and should be a follower in it")
+        cluster.expect(follows, "n1 has heard of term 3, and should be a follower in it")?;
+        // A former leader needs an election timer like any other follower.
+        cluster.fire(1, Timer::Election)
+    })?;
+    // All logs are empty here, so only the term can be a reason to refuse.
+    script::<Raft>(3, settings(3), |cluster| {
+        [1, 2, 2, 3].into_iter().try_for_each(|server| cluster.fire(server, Timer::Election))?;
+        ask(cluster, 3, 2, false, "n2 is in term 2, and should refuse a request of term 1")?;
+        cluster.deliver(2, 3, "RequestVoteReply")?;
+        let server = cluster.node(3);
+        let is_free = server.current_term() == Term(2) && server.voted_for().is_none();
+        cluster.expect(is_free, "n3 has heard of term 2, and should be in it without a vote")?;
+        ask(cluster, 1, 3, false, "n3 is in term 2, and should refuse a request of term 1")
     })
 }
 

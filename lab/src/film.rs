@@ -197,10 +197,12 @@ fn named(module_of: fn(&str) -> &'static str, is_restart: bool, told: &[(usize, 
 impl Counterexample {
     /// The page, which needs no network. It opens at the violation.
     pub fn film(&self, subject: &Subject) -> String {
-        let mut page = Vec::new();
-        // Writing to memory cannot fail.
-        let _ = self.filmed(subject).map(|film| film.write(&mut page));
-        String::from_utf8(page).unwrap_or_default()
+        page_of(self.filmed(subject))
+    }
+
+    /// The same for a violation that playing the actions does not show, such as a claim of a course lab's judge.
+    pub fn film_as_violated(&self, subject: &Subject) -> String {
+        page_of(self.filmed(subject).map(|film| film.violated(self.violation.clone())))
     }
 
     /// All of it as a picture, for a slide or a page of the documentation.
@@ -223,4 +225,11 @@ impl Counterexample {
             None => film,
         })
     }
+}
+
+fn page_of(film: Option<Film>) -> String {
+    let mut page = Vec::new();
+    // Writing to memory cannot fail.
+    let _ = film.map(|film| film.write(&mut page));
+    String::from_utf8(page).unwrap_or_default()
 }

@@ -67,6 +67,11 @@ fn test(parts: &[Part], word: &str) -> bool {
             println!();
             return false;
         }
+        // `cargo lab hint` must not go on helping with a part that holds.
+        let last = Path::new(FAILURES).join("last");
+        if fs::read_to_string(&last).is_ok_and(|failed| failed == part.name) {
+            let _ = fs::remove_file(last);
+        }
     }
     let points = |parts: &mut dyn Iterator<Item = &Part>| parts.map(|part| part.points).sum::<u32>();
     println!("\n{} of {} points\n", points(&mut chosen.into_iter()), points(&mut parts.iter()));

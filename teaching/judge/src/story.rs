@@ -51,7 +51,7 @@ impl Story {
     /// The run as a page for a browser, if the story has one.
     pub fn film(&self) -> Option<String> {
         let (subject, found) = self.run.as_deref()?;
-        Some(found.film(subject))
+        Some(found.film_as_violated(subject))
     }
 
     fn with_printed(mut self, printed: &[String]) -> Story {
