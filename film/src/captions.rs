@@ -1,11 +1,46 @@
 //! The steps of a run that are worth a word, and the words for them.
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
 use crate::{
     interpreter::{Interpreter, Moment},
     recording::{Kind, NOT_HERE, Recording},
     rows::Row,
 };
 
+/// The algorithm's own words for requests and answers, by the places of their values. `None`: it has none.
+#[derive(Debug, Default)]
+pub(crate) struct Calls {
+    pub requests: BTreeMap<u32, Option<String>>,
+    pub answers: BTreeMap<u32, Option<String>>,
+}
+
+/// An answer that has a response in it, and does not send the client elsewhere.
+#[derive(Deserialize)]
+enum Answer<'a> {
+    Done(#[serde(borrow)] &'a RawValue),
+}
+
 impl Recording {
+    /// Asks the interpreter for the words of each request and each answer.
+    pub(crate) fn word_calls(&mut self, interpreter: &mut dyn Interpreter) {
+        let is_client = |lane: Option<u32>| lane.is_some_and(|lane| lane >= self.nodes);
+        for packet in &self.packets {
+            let Some(value) = packet.value else { continue };
+            let json = &*self.values.texts[value as usize];
+            if is_client(packet.from) {
+                self.calls.requests.entry(value).or_insert_with(|| interpreter.request(json));
+            } else if is_client(packet.to) {
+                self.calls.answers.entry(value).or_insert_with(|| {
+                    let Answer::Done(response) = serde_json::from_str(json).ok()?;
+                    interpreter.response(response.get())
+                });
+            }
+        }
+    }
+
     /// Takes the rows that a node holds after the step at this place, and adds to the step's caption what became of them.
     pub(crate) fn holds(&mut self, place: usize, rows: Vec<Row>) {
         let step = self.steps[place];

@@ -1,7 +1,7 @@
 //! The data of the page: a stretch of a recording as rows of numbers, compressed.
 //!
 //! `page/data.js` reads it. It is an array of the head, the names, the values, the views, the steps, the packets, the slots and
-//! changes of the nodes' rows, and the captions; `-1` stands for "none".
+//! changes of the nodes' rows, the captions, and the words of requests and of answers; `-1` stands for "none".
 use std::{
     collections::BTreeMap,
     io::{self, Write},
@@ -186,6 +186,12 @@ pub(crate) fn document(
     out.write_all(b",")?;
     let captions = recording.captions.range(range.clone()).map(|(place, caption)| (row(*place), caption));
     out.write_all(&serde_json::to_vec(&captions.collect::<Vec<_>>())?)?;
+    for words in [&recording.calls.requests, &recording.calls.answers] {
+        let kept = cut.values.kept.iter().enumerate();
+        let words = kept.filter_map(|(place, value)| Some((place, words.get(value)?.as_ref()?)));
+        out.write_all(b",")?;
+        out.write_all(&serde_json::to_vec(&words.collect::<Vec<_>>())?)?;
+    }
     out.write_all(b"]")?;
     out.finish()
 }

@@ -18,6 +18,18 @@ pub trait Interpreter: Debug {
         None
     }
 
+    /// A client's request in a few words, given its JSON; `None`: the page spells out the JSON.
+    fn request(&mut self, json: &str) -> Option<String> {
+        let _ = json;
+        None
+    }
+
+    /// The same for the response to a request.
+    fn response(&mut self, json: &str) -> Option<String> {
+        let _ = json;
+        None
+    }
+
     /// What the node holds after the step that was interpreted last; no rows if that is not known. With `None`, the film draws the lists
     /// in the node's view.
     fn holds(&mut self) -> Option<Vec<Row>> {

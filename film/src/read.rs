@@ -146,6 +146,9 @@ impl Reading {
         if let Some(interpreter) = self.interpreter.as_deref_mut().filter(|_| self.has_rows) {
             recording.hold_after_gaps(interpreter);
         }
+        if let Some(interpreter) = self.interpreter.as_deref_mut() {
+            recording.word_calls(interpreter);
+        }
         recording.caption_faults_and_answers();
         Ok(Film { header, recording, verdict: Verdict::default(), teaching: Teaching::default() })
     }

@@ -14,6 +14,7 @@ use serde_json::{Value, json, value::RawValue};
 use synod_protocol::{Loss, NodeId, PacketId, Place};
 
 use crate::{
+    captions::Calls,
     holdings::Holdings,
     interpreter::{Interpretation, Rank, Role},
     line::{Effect, Input, Line, What},
@@ -143,6 +144,7 @@ pub(crate) struct Recording {
     pub holdings: Holdings,
     /// The captions of the steps that are worth a word, by their places.
     pub captions: BTreeMap<usize, String>,
+    pub calls: Calls,
     /// Caches: the place of each view, what each state of a node shows by itself, and the name of each message.
     places: HashMap<View, u32>,
     view_of: HashMap<u32, View>,

@@ -277,7 +277,9 @@ impl<'a> Picture<'a> {
         if !is_there {
             // The arrow of a message that did not arrive is short, and leans like the others.
             x2 = x1 + 24.0;
-            y2 = if packet.delivery == Delivery::Down { y2 } else { (y1 + y2) / 2.0 };
+            // It ends in the gap before its receiver. Half of the way may be the band of a node that has no part in it.
+            let short = if (y2 - y1).abs() < LANE { (y2 - y1) / 2.0 } else { down };
+            y2 -= if packet.delivery == Delivery::Down { 0.0 } else { short };
         }
         let tip = if is_there { " marker-end=\"url(#tip)\"" } else { "" };
         write!(

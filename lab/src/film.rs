@@ -56,6 +56,52 @@ impl<N: Node, F: Fn(&N) -> Vec<Row>> Holds<N> for F {
     }
 }
 
+/// The words of a film and of the stage. A diagram has a few columns for an event. A caption has a line, so it can say why a node acts.
+pub trait Captions<N: Node> {
+    /// Sees each step of a node before its events, for captions that depend on what happened earlier.
+    fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
+        let _ = (id, step);
+    }
+
+    /// An event of this step, in words that follow the name of the node; `None`: it is not worth a word.
+    fn event(&mut self, id: NodeId, step: &Step<'_, N>, event: &N::Event) -> Option<String>;
+
+    /// A request as a person types it on the stage; `None`: the film spells out its fields, and the stage uses [`Simulated::ask`].
+    fn request(&self, request: &N::Request) -> Option<String> {
+        let _ = request;
+        None
+    }
+
+    /// A response in a few words; `None`: the film spells out its fields.
+    fn response(&self, response: &N::Response) -> Option<String> {
+        let _ = response;
+        None
+    }
+}
+
+/// Captions that need nothing but the event or the request itself.
+#[cfg(feature = "algorithms")]
+pub(crate) struct Plain<N: Node> {
+    pub event: fn(&N::Event) -> Option<String>,
+    pub request: fn(&N::Request) -> Option<String>,
+}
+
+#[cfg(feature = "algorithms")]
+impl<N: Node> Captions<N> for Plain<N> {
+    fn event(&mut self, _: NodeId, _: &Step<'_, N>, event: &N::Event) -> Option<String> {
+        (self.event)(event)
+    }
+
+    fn request(&self, request: &N::Request) -> Option<String> {
+        (self.request)(request)
+    }
+}
+
+/// A request as the stage spells it.
+pub(crate) fn asked<A: Simulated>(request: &<A::Node as Node>::Request) -> String {
+    A::captions().and_then(|captions| captions.request(request)).unwrap_or_else(|| A::ask(request))
+}
+
 /// A spec, and what says which of its actions a step was.
 struct Spec<N: Node> {
     module_of: fn(&str) -> &'static str,
@@ -65,6 +111,7 @@ struct Spec<N: Node> {
 /// Reads the lines of a trace with the types of the algorithm.
 struct Typed<A: Simulated> {
     roles: Option<Box<dyn Roles<A::Node>>>,
+    captions: Option<Box<dyn Captions<A::Node>>>,
     /// `None`: there is no spec.
     spec: Option<Spec<A::Node>>,
     /// What was seen of each node last.
@@ -107,10 +154,16 @@ impl<A: Simulated> Interpreter for Typed<A> {
         if let Some(replicas) = &mut self.replicas {
             self.rows = replicas.step(id, &step);
         }
+        if let Some(captions) = &mut self.captions {
+            captions.note(id, &step);
+        }
         let mut captions = Vec::new();
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
-                captions.extend(A::caption(event));
+                captions.extend(match &mut self.captions {
+                    Some(captions) => captions.event(id, &step, event),
+                    None => A::caption(event),
+                });
             }
         }
         self.caption = joined(captions);
@@ -119,6 +172,14 @@ impl<A: Simulated> Interpreter for Typed<A> {
 
     fn caption(&mut self) -> Option<String> {
         self.caption.take()
+    }
+
+    fn request(&mut self, json: &str) -> Option<String> {
+        self.captions.as_ref()?.request(&from_json(&serde_json::from_slice(json.as_bytes()).ok()?).ok()?)
+    }
+
+    fn response(&mut self, json: &str) -> Option<String> {
+        self.captions.as_ref()?.response(&from_json(&serde_json::from_slice(json.as_bytes()).ok()?).ok()?)
     }
 
     fn holds(&mut self) -> Option<Vec<Row>> {
@@ -139,7 +200,8 @@ fn joined(mut captions: Vec<String>) -> Option<String> {
         captions.truncate(MOST_CAPTIONS);
         captions.push("…".to_owned());
     }
-    (!captions.is_empty()).then(|| captions.join(", "))
+    let between = if captions.iter().any(|caption| caption.contains([',', ':'])) { "; " } else { ", " };
+    (!captions.is_empty()).then(|| captions.join(between))
 }
 
 impl<A: Simulated> Typed<A> {
@@ -152,6 +214,7 @@ impl<A: Simulated> Typed<A> {
         let config = header.config.clone();
         Typed {
             roles: A::roles(),
+            captions: A::captions(),
             spec,
             views: Vec::new(),
             replicas,

@@ -14,7 +14,7 @@ use synod_telemetry::Narrator;
 use crate::{
     confirmed_reads::{CONFIRMED_READS, ConfirmedReads, ReadWatch},
     endless::Endless,
-    film::{Holds, Roles},
+    film::{Captions, Holds, Roles},
     lecture,
     load::{Load, Words},
     monitor::Clients,
@@ -22,6 +22,9 @@ use crate::{
     stage,
     summary::{Summary, Untold},
 };
+
+mod usual;
+pub use usual::Usual;
 
 type RequestOf<A> = <<A as Algorithm>::Node as Node>::Request;
 type ResponseOf<A> = <<A as Algorithm>::Node as Node>::Response;
@@ -241,6 +244,11 @@ pub trait Simulated: Algorithm {
         format!("{response:?}")
     }
 
+    /// Words for the film and the stage, which have room for reasons. By default, they use [`caption`](Simulated::caption).
+    fn captions() -> Option<Box<dyn Captions<Self::Node>>> {
+        None
+    }
+
     /// Says which role each node has, for the film of a run. By default, the film looks for a role and a term in what
     /// [`Node::view`] shows.
     fn roles() -> Option<Box<dyn Roles<Self::Node>>> {
@@ -368,35 +376,6 @@ struct Services(&'static str);
 impl<N: Node> Narrator<N> for Services {
     fn service(&self, node: NodeId) -> String {
         format!("{}-{node}", self.0)
-    }
-}
-
-/// The defaults of `synod run` for an algorithm: how large and how long the run is, and its scenario.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Usual {
-    pub nodes: u32,
-    pub clients: u32,
-    pub operations: u64,
-    pub sim_time: Duration,
-    /// `None`: all faults that the algorithm is made for.
-    pub scenario: Option<Scenario>,
-}
-
-/// A minute is long enough for every class of faults to strike.
-impl Default for Usual {
-    fn default() -> Self {
-        Usual { nodes: 5, clients: 8, operations: 3_000, sim_time: Duration::from_secs(60), scenario: None }
-    }
-}
-
-impl Usual {
-    /// A run that follows a scenario: the text of a file like those in `scenarios/`.
-    ///
-    /// # Panics
-    /// The scenario makes no sense.
-    pub fn following<A: Simulated>(text: &str) -> Usual {
-        let scenario = scenario::<A>(text).unwrap_or_else(|error| panic!("{}: {error}", A::NAME));
-        Usual { scenario: Some(scenario), ..Usual::default() }
     }
 }
 

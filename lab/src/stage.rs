@@ -17,6 +17,7 @@ use crate::{
         Counterexample, Course,
         actions::{self, Line},
     },
+    film::asked,
     simulated::{Simulated, simulation, watch},
     subject::typed,
     verdict::Judge,
@@ -25,8 +26,8 @@ use crate::{
 mod missing;
 pub use missing::Missing;
 mod typed;
-pub use typed::typed_request;
 pub(crate) use typed::{as_json, read};
+pub use typed::{in_words, typed_request};
 mod untimed;
 
 /// What one sees after some actions.
@@ -128,10 +129,10 @@ fn choices<A: Simulated, O: Observer<A::Node>>(world: &World<A::Node, O>) -> Vec
         let text = match action {
             Action::Deliver(address) => match world.on_its_way(address) {
                 Some(Input::Message(_, message)) => format!("{text}: {}", A::label(message)),
-                Some(Input::Request(_, request)) => format!("{text}: {}", A::ask(request)),
+                Some(Input::Request(_, request)) => format!("{text}: {}", asked::<A>(request)),
                 _ => text,
             },
-            Action::Request { client, request, .. } => format!("{client}: {}", A::ask(request)),
+            Action::Request { client, request, .. } => format!("{client}: {}", asked::<A>(request)),
             Action::Fire { timer, .. } => format!("{timer:?}"),
             _ => text,
         };

@@ -30,7 +30,7 @@ def until_caption(browser: Browser, words: str) -> str:
 
 def check_raft(browser: Browser) -> None:
     said = text(browser, "#caption")
-    require(re.fullmatch(r"n\d crashes", said), f"the film opens at {said!r}")
+    require(said == "n2 crashes", f"the film opens at {said!r}")
     crashed = said[:2]
     until_caption(browser, "stands in term 2")
     leader = until_caption(browser, "LEADS TERM 2")[:2]
@@ -63,6 +63,15 @@ def shows(caption: str, cell: str) -> Callable[[Browser], None]:
     return check
 
 
+def check_3pc(browser: Browser) -> None:
+    require(text(browser, "#caption") == "n2 crashes", f"the film opens at {text(browser, '#caption')!r}")
+    until_caption(browser, "n1: COMMITS c1.1 without the coordinator")
+    until_caption(browser, "n3: learns that c1.1 is committed")
+    require(cells(browser, "n3") == ["committed yes"], "n3 does not show the commit")
+    until_caption(browser, "n2 starts again")
+    until_caption(browser, "^c1 hears from n2: committed$")
+
+
 def check_takeover(browser: Browser) -> None:
     look(browser)
     require("opens at a takeover" in text(browser, "#about"), f"it says {text(browser, '#about')!r}")
@@ -83,6 +92,7 @@ def lecture(name: str, check: Callable[[Browser], None]) -> Reading:
 LECTURES = {
     "lecture-raft": lecture("raft", check_raft),
     "lecture-2pc": lecture("2pc", shows("in doubt", "pending yes")),
+    "lecture-3pc": lecture("3pc", check_3pc),
     "lecture-paxos": lecture("paxos", shows("LEARNS", "committed c.*")),
     "lecture-crdt": lecture("crdt", shows("learns from", r"held \d#\d")),
     "3pc": Reading("a takeover in 3pc", "run 3pc --seed 7 --files none", check_takeover),

@@ -2,6 +2,7 @@
 use std::fs;
 
 use synod_lab::ALGORITHMS;
+use synod_telemetry::trace_file::Reader;
 
 use crate::{again, folder, stderr, stdout, synod};
 
@@ -45,4 +46,59 @@ fn what_cannot_be_continued_says_what_can() {
         assert_eq!(output.status.code(), Some(2), "{line}");
         assert!(stderr(&output).contains(remedy), "{line}: {}", stderr(&output));
     }
+}
+
+/// The captions of a lecture's nodes, with their crashes and restarts.
+fn captions(name: &str) -> Vec<String> {
+    let here = folder(&format!("lecture-{name}"));
+    synod(&here, &format!("run {name} --lecture"));
+    let trace = fs::read(here.join(format!("synod-out/{name}-seed-1/trace.jsonl"))).expect("it was written");
+    let header = Reader::new(trace.as_slice()).expect("it is a trace").header().clone();
+    let entry = ALGORITHMS.iter().find(|entry| entry.name() == name).expect("it is known");
+    let mut interpreter = (entry.subject.interpreter)(&header).expect("every algorithm has one");
+    let captions = trace.split_inclusive(|byte| *byte == b'\n').skip(1).filter_map(|line| {
+        let step: serde_json::Value = serde_json::from_slice(line).expect("a step is JSON");
+        interpreter.step(line);
+        let own = ["crashed", "booted"].into_iter().find(|what| step["what"].get(what).is_some());
+        let caption = own.map(str::to_owned).or_else(|| interpreter.caption())?;
+        Some(format!("n{} {caption}", step["place"]["node"]))
+    });
+    captions.collect()
+}
+
+/// Checks that captions which begin with these words come in this order.
+fn check(name: &str, story: &[&str]) {
+    let captions = captions(name);
+    let mut rest = captions.iter();
+    for words in story {
+        assert!(rest.any(|caption| caption.starts_with(words)), "{words} is missing: {captions:#?}");
+    }
+}
+
+#[test]
+fn in_the_lecture_on_2pc_the_participants_wait_for_the_coordinator() {
+    check("2pc", &["n2 crashed", "n1 in doubt", "n3 in doubt", "n2 booted", "n2 finds no decision on c1.1"]);
+}
+
+#[test]
+fn in_the_lecture_on_3pc_the_participants_commit_without_the_coordinator() {
+    check(
+        "3pc",
+        &[
+            "n3 pre-commits c1.1",
+            "n1 pre-commits c1.1",
+            "n2 crashed",
+            "n1 misses the coordinator, TAKES OVER c1.1",
+            "n3 tells n1 how far it is: c1.1 pre-committed",
+            "n1 COMMITS c1.1 without the coordinator",
+            "n3 learns that c1.1 is committed",
+            "n2 booted",
+            "n2 learns from",
+        ],
+    );
+}
+
+#[test]
+fn in_the_lecture_on_paxos_commit_another_ballot_commits_without_the_leader() {
+    check("paxos-commit", &["n1 crashed", "n2 DECIDES that c1.1 is committed", "n1 booted"]);
 }

@@ -27,8 +27,9 @@ function columns(names, rows) {
   return made;
 }
 
-export function understand([head, names, values, views, stepRows, packetRows, slots, changes, captions]) {
+export function understand([head, names, values, views, stepRows, packetRows, slots, changes, captions, requests, answers]) {
   const film = { ...head, names, values, views, slots, changes, captions, steps: columns(STEP_COLUMNS, stepRows), packets: columns(PACKET_COLUMNS, packetRows) };
+  Object.assign(film, { requests: new Map(requests), answers: new Map(answers) });
   const { steps } = film;
   steps.at = new Float64Array(steps.count);
   steps.number = new Float64Array(steps.count);

@@ -1,5 +1,5 @@
 // What a lecturer needs beside the picture: the caption of the chosen step, and a way from that step to the stage.
-import { KIND, lowerBound } from './data.js';
+import { KIND, isTelling, lowerBound } from './data.js';
 import { make } from './panel.js';
 import { headline } from './words.js';
 
@@ -24,9 +24,19 @@ function captionText(film, [step, text]) {
   return [own, text].filter(Boolean).join('. ') || headline(film, step);
 }
 
+// On the stage a caption does not outlast its order. Until the next order has a caption of its own, its first step is told.
+function captionOf(film, step) {
+  const { count, number } = film.steps;
+  const caption = film.captions[captionAt(film, step)], end = stageAround()?.endOfOrderBefore(number[step]);
+  if (end === undefined || (caption && number[caption[0]] > end)) return caption;
+  let first = lowerBound(count, (place) => number[place], end + 1);
+  while (first < step && !isTelling(film, first)) first++;
+  return [first, ''];
+}
+
 // A caption stays until the next one comes, in a quieter colour.
 export function showCaption(target, film, step) {
-  const caption = film.captions[captionAt(film, step)];
+  const caption = captionOf(film, step);
   target.textContent = target.title = caption ? captionText(film, caption) : '';
   target.className = caption && caption[0] < step && !stageAround() ? 'earlier' : '';
   target.classList.toggle('long', target.scrollWidth > target.clientWidth);

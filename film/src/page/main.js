@@ -314,7 +314,8 @@ function introduce() {
   document.body.classList.toggle('lecture', film.lecture);
   document.body.classList.toggle('on-stage', stageAround() !== null);
   $('continue').hidden = !steps.count || !($('origin') || stageAround());
-  $('caption').hidden = $('next-caption').hidden = !film.captions.length;
+  $('next-caption').hidden = !film.captions.length;
+  $('caption').hidden = !film.captions.length && !stageAround();
   $('holds').hidden = holdings.isEmpty;
   if (film.spec) {
     $('legend').textContent = 'Actions of a specification, one after the other from left to right; each ● is one, in the lane of the node that takes it. A full band leads, a hatched one wants to. An arrow leads from the action that '

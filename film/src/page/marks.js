@@ -71,11 +71,12 @@ export function cross(pen, color, x, y, size = 5) {
   pen.stroke();
 }
 
-const STOPS = { [DELIVERY.lost]: 0.55, [DELIVERY.cutOff]: 0.5, [DELIVERY.underway]: 0.8 };
+const STOPS = { [DELIVERY.lost]: 0.7, [DELIVERY.cutOff]: 0.6, [DELIVERY.underway]: 0.8 };
 
 // A message, from where it left to where it ended. Returns the line that was drawn, for the mouse and for labels.
-export function arrow(pen, colors, { x1, y1, x2, y2, delivery, isChosen, isNear, isPale }) {
-  const part = STOPS[delivery] ?? 1;
+export function arrow(pen, colors, { x1, y1, x2, y2, gap, delivery, isChosen, isNear, isPale }) {
+  // It stops in the gap before its receiver. A share of the whole way may be the band of a node that has no part in it.
+  const part = 1 - (1 - (STOPS[delivery] ?? 1)) * Math.min(1, gap / Math.abs(y2 - y1));
   const [endX, endY] = [x1 + (x2 - x1) * part, y1 + (y2 - y1) * part];
   const isArrived = delivery === DELIVERY.arrived || delivery === DELIVERY.late;
   const color = isChosen ? colors.chosen : isArrived || delivery === DELIVERY.underway ? (isNear ? colors.ink : colors.quiet) : colors.bad;

@@ -1,6 +1,6 @@
 // Beside the picture: what the chosen step or message is about, and the transcript around it. Everything is set as text.
 import { DELIVERY, KIND, concerns, lastOf, lowerBound, viewAt } from './data.js';
-import { DELIVERIES, answer, brief, byName, clock, did, event, headline, lane, sentence, span, spaced } from './words.js';
+import { DELIVERIES, answer, brief, byName, clock, did, event, headline, lane, request, sentence, span, spaced } from './words.js';
 
 const LINES = 40, SHORT_ANSWER = 60;
 
@@ -109,14 +109,14 @@ function aboutCall(film, step) {
     const at = packets.sent[packet];
     if (at < call.start || at > call.end || ![packets.from[packet], packets.to[packet]].includes(who)) continue;
     const isAnswer = packets.to[packet] === who, other = lane(film, isAnswer ? packets.from[packet] : packets.to[packet]);
-    const what = isAnswer ? `${other} answers “${answer(values[packets.value[packet]], SHORT_ANSWER)}”` : `asks ${other}`;
+    const what = isAnswer ? `${other} answers “${answer(film, packets.value[packet], SHORT_ANSWER)}”` : `asks ${other}`;
     const delivery = packets.delivery[packet], end = packets.end[packet];
     const line = make('li', null, link(film, at, film.timeless ? `${steps.number[at]}` : clock(steps.at[at])), ` ${what}${packets.twinOf[packet] >= 0 ? ', doubled on its way' : ''}: `, end < 0 ? DELIVERIES[delivery] : link(film, end, DELIVERIES[delivery]));
     line.className = delivery === DELIVERY.arrived || delivery === DELIVERY.late || end < 0 ? '' : 'bad';
     found.push([at, line]);
   }
   found.sort(([a], [b]) => a - b);
-  return [make('h3', `The call: ${brief(values[call.request])}`), make('ul', null, ...found.slice(0, 60).map(([, line]) => line))];
+  return [make('h3', `The call: ${request(film, call.request)}`), make('ul', null, ...found.slice(0, 60).map(([, line]) => line))];
 }
 
 function aboutStep(film, step, choose) {

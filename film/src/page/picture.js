@@ -1,7 +1,7 @@
 // The space-time picture: a lane for each node and client, time from left to right. It draws only what is in view.
 import { DELIVERY, KIND, RANK, isTelling, lowerBound } from './data.js';
 import { Labels, arrow, cross, distance, hatch, prepare, write } from './marks.js';
-import { answer, brief, caption, clock, events, lostRecords, plural } from './words.js';
+import { answer, caption, clock, events, lostRecords, plural, request } from './words.js';
 
 const MARGIN = 74, AXIS = 22, FAULT = 17, FAULT_ROWS = 3, BAND = 18, CLIENT = 26, MOST_CLIENTS = 16;
 // More arrows than these in one view are a grey wall. Then only those of the chosen step are drawn.
@@ -237,18 +237,18 @@ export class Picture {
       pen.strokeRect(x, y - 9, Math.max(3, end - x), 18);
       pen.setLineDash([]);
       if (end - x < 30) continue;
-      const heard = call.answer < 0 ? 'no answer yet' : answer(film.values[call.answer], 60);
+      const heard = call.answer < 0 ? 'no answer yet' : answer(film, call.answer, 60);
       const said = { answered: heard, open: heard, 'given up': 'no answer: gives up' }[call.outcome] ?? 'not recorded';
-      this.writeCall(brief(film.values[call.request], 80), `→ ${said}`, x + 5, y + 0.5, end - x - 9);
+      this.writeCall(request(film, call.request, 80), `→ ${said}`, x + 5, y + 0.5, end - x - 9);
     }
   }
 
   // The answer says more than the end of a long request.
-  writeCall(request, answer, x, y, width) {
+  writeCall(whole, answer, x, y, width) {
     const { pen, colors } = this;
     const taken = Math.min(pen.measureText(`${answer} `).width, width * 0.6);
     const most = width - taken;
-    let asked = request;
+    let asked = whole;
     if (pen.measureText(asked).width > most) {
       const letters = Math.floor(asked.length * most / pen.measureText(asked).width) - 1;
       asked = letters > 2 ? `${asked.slice(0, letters)}…` : '';
@@ -293,7 +293,8 @@ export class Picture {
       // What is lost is lost at once, and its arrow leans all the same.
       if (delivery !== DELIVERY.arrived && delivery !== DELIVERY.late) x2 = Math.max(x2, x1 + 26);
       if (x1 > scale.left + scale.width || x2 < scale.left) continue;
-      const line = arrow(this.pen, this.colors, { x1, y1, x2, y2, delivery, isChosen, isNear, isPale: chosen.packet >= 0 && !isChosen && !isNear });
+      const gap = to < film.nodes ? this.lane - BAND : CLIENT - BAND;
+      const line = arrow(this.pen, this.colors, { x1, y1, x2, y2, gap, delivery, isChosen, isNear, isPale: chosen.packet >= 0 && !isChosen && !isNear });
       this.arrows.push({ packet, line, isNear: isNear || isChosen });
     }
     return this.arrows;
@@ -306,7 +307,9 @@ export class Picture {
     const sorted = arrows.length > 400 ? arrows.filter((it) => rank(it) < 3) : [...arrows].sort((a, b) => rank(a) - rank(b));
     for (const it of sorted.slice(0, 250)) {
       const [x1, y1, x2, y2] = it.line, delivery = packets.delivery[it.packet];
-      const text = [names[packets.name[it.packet]], words[delivery], packets.twinOf[it.packet] >= 0 ? 'doubled' : ''].filter(Boolean).join(', ');
+      // An arrow that stops short does not show whom it was for.
+      const to = [DELIVERY.lost, DELIVERY.cutOff].includes(delivery) ? ` to ${this.film.lanes[packets.to[it.packet]]}` : '';
+      const text = [names[packets.name[it.packet]] + to, words[delivery], packets.twinOf[it.packet] >= 0 ? 'doubled' : ''].filter(Boolean).join(', ');
       const at = (part) => [x1 + (x2 - x1) * part + 5, y1 + (y2 - y1) * part];
       labels.put(text, [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8].map(at), [DELIVERY.lost, DELIVERY.cutOff, DELIVERY.down].includes(delivery) ? this.colors.bad : this.colors.quiet);
     }

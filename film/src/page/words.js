@@ -75,8 +75,13 @@ const notes = (film, step) => did(film, step).filter(([what]) => what === 'notes
 export const events = (film, step) => (film.steps.kind[step] === KIND.action ? [[film.names[film.steps.detail[step]].split('(')[0], null]] : notes(film, step));
 export const lane = (film, place) => (place < 0 ? 'an unknown place' : film.lanes[place]);
 
+// What a client asks, given the place of the value: in the algorithm's own words, if it has some.
+export const request = (film, place, most = SHORT) => cut(film.requests.get(place) ?? words(film.values[place], 0), most);
+
 // What a client hears. A node that does not serve names another one, or nobody.
-export function answer(value, most) {
+export function answer(film, place, most = SHORT) {
+  if (film.answers.has(place)) return cut(film.answers.get(place), most);
+  const value = film.values[place];
   if (value?.Done === null) return 'done';
   if (value?.Elsewhere === undefined) return brief(value?.Done === undefined ? value : value.Done, most);
   return value.Elsewhere === null ? 'not here' : `not here, ask n${value.Elsewhere}`;
@@ -118,20 +123,20 @@ export function headline(film, step) {
   const packet = steps.packet[step], detail = steps.detail[step], who = lane(film, steps.lane[step]);
   const what = packet < 0 ? 'a message' : names[packets.name[packet]];
   const from = packet < 0 ? '' : lane(film, packets.from[packet]), to = packet < 0 ? '' : lane(film, packets.to[packet]);
-  const said = packet < 0 || packets.value[packet] < 0 ? '' : brief(values[packets.value[packet]]);
+  const said = packet < 0 || packets.value[packet] < 0 ? '' : request(film, packets.value[packet]);
   switch (steps.kind[step]) {
     case KIND.gap: return `${plural(detail, 'step')} of this long run are not in the recording`;
     case KIND.booted: return `${who} starts, with ${plural(detail, 'record')} on its disk`;
     case KIND.message: return `${who} gets ${what} from ${from}`;
     case KIND.timer: return `${who}: its timer ${brief(values[detail])} fires`;
-    case KIND.request: return `${who} is asked by ${from}: ${brief(values[detail])}`;
+    case KIND.request: return `${who} is asked by ${from}: ${request(film, detail)}`;
     case KIND.sent: return `${who} sends ${what} to ${to}`;
     case KIND.synced: return `${who} has ${plural(detail, 'record')} on its disk`;
     case KIND.crashed: return `${who} crashes; ${plural(detail, 'record')} ${detail === 1 ? 'is' : 'are'} safe on its disk${lost(film, step)}`;
     case KIND.ended: return `${who} is gone for good: ${names[detail]}`;
     case KIND.wiped: return `${who} gets an empty disk`;
     case KIND.called: return `${who} asks ${to}: ${said}`;
-    case KIND.returned: return `${who} hears from ${from}: ${packet < 0 ? '' : answer(values[packets.value[packet]])}`;
+    case KIND.returned: return `${who} hears from ${from}: ${packet < 0 ? '' : answer(film, packets.value[packet])}`;
     case KIND.gaveUp: return `${who} gives up waiting for the answer to call ${detail}`;
     case KIND.dropped: return `${what} from ${from} to ${to} does not arrive: ${DELIVERIES[packets.delivery[packet]]}`;
     case KIND.duplicated: return `${what} from ${from} to ${to} is doubled on its way`;

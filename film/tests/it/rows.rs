@@ -168,3 +168,36 @@ fn a_page_keeps_its_origin_and_who_was_cut_off() {
     assert_eq!(origin_in(&page).as_deref(), Some(origin));
     assert_eq!(document(&page)[0]["cuts"], json!([[1, 2, [2]], [3, null, [1]]]));
 }
+
+/// Has words for requests and responses, and nothing else.
+#[derive(Debug)]
+struct Calls;
+
+impl Interpreter for Calls {
+    fn step(&mut self, _: &[u8]) -> Interpretation {
+        Interpretation::default()
+    }
+
+    fn request(&mut self, json: &str) -> Option<String> {
+        Some(format!("asks {json}"))
+    }
+
+    fn response(&mut self, json: &str) -> Option<String> {
+        Some(format!("says {json}"))
+    }
+}
+
+#[test]
+fn requests_and_responses_have_the_words_of_their_algorithm() {
+    let (client, caller) = (json!({ "client": 1 }), json!({ "client": 1, "number": 1, "via": 1 }));
+    let hears =
+        |packet: u32, answer| json!({ "returned": { "packet": packet, "caller": caller, "answer": answer } });
+    let trace = trace(&[
+        (client.clone(), json!({ "called": { "packet": 0, "caller": caller, "request": 7 } })),
+        (client.clone(), hears(1, json!({ "Elsewhere": 2 }))),
+        (client, hears(2, json!({ "Done": 7 }))),
+    ]);
+    let film = Film::interpreted(trace.as_bytes(), |_| Some(Box::new(Calls))).expect("it is a trace");
+    let data = document(&page(&film));
+    assert_eq!([&data[9], &data[10]], [&json!([[0, "asks 7"]]), &json!([[2, "says 7"]])]);
+}

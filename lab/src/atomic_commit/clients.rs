@@ -1,12 +1,39 @@
 //! Clients ask for transactions that append to lists and read them. The promise is strict serializability: the transactions
 //! seem to happen one after the other, in an order that agrees with real time.
+use std::collections::BTreeSet;
+
 use synod_atomic_commit::{Key, MicroOp, Response, Transaction};
 use synod_linearizability::transactions::{self as lin, Model};
 use synod_protocol::ClientId;
-use synod_simulator::{ClientCall, Draws};
+use synod_simulator::{ClientCall, Draws, KnobError};
 
 use super::CommitProtocol;
-use crate::promise::Promise;
+use crate::{
+    key_value::short,
+    load::{Load, Words},
+    promise::Promise,
+};
+
+/// With `load.appends = "x z"`, every transaction appends to just these keys. So a lecture chooses who takes part.
+const APPENDS: &str = "appends";
+
+pub(super) fn load<P: CommitProtocol>(words: &Words) -> Result<Load<P>, KnobError> {
+    if let Some(name) = words.keys().find(|name| *name != APPENDS) {
+        return Err(KnobError::Load { name: name.clone(), known: APPENDS });
+    }
+    let Some(names) = words.get(APPENDS) else { return Ok(Load::new(request)) };
+    let keys: Option<BTreeSet<u64>> = names.split_whitespace().map(short::key).collect();
+    let keys = keys.filter(|keys| !keys.is_empty()).ok_or_else(|| KnobError::Value {
+        name: format!("load.{APPENDS}"),
+        value: names.clone(),
+        due: "keys with spaces between them, such as \"x z k3\"",
+    })?;
+    Ok(Load::new(move |client, nth, _| {
+        // The first client appends 1, 2, 3, and no value is appended to a key twice.
+        let value = (i64::from(client.0) - 1) * 1_000_000 + nth as i64;
+        Transaction(keys.iter().map(|key| MicroOp::Append { key: Key(*key), value }).collect())
+    }))
+}
 
 /// One to four operations, half of them appends, and no value is appended twice. Few of the keys are in most transactions, so
 /// that many want the same locks. One operation of 64 is on a key that no node holds.

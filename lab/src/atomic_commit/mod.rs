@@ -8,6 +8,7 @@
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
 //! | `roles.rs` | who coordinates, who has promised, and who waits, for films |
+//! | `captions.rs` | what a node does and why it may, for films and the stage |
 //! | `rows.rs` | the votes that a node holds, for films and the stage, and what can be typed there |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
@@ -16,11 +17,12 @@ use std::{marker::PhantomData, time::Duration};
 
 use synod_atomic_commit::{CommitEvent, Config, Response, Transaction, Watch};
 use synod_protocol::{Algorithm, ClientId, NodeId};
-use synod_simulator::{Draws, Fault, Predicates, Sometimes, Tolerance};
+use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
-    film::{Holds, Roles},
+    film::{Captions, Holds, Roles},
+    load::{Load, Words},
     promise::Promise,
     simulated::{Invariants, Simulated, Usual},
     summary::Summary,
@@ -31,6 +33,7 @@ mod clients;
 mod situations;
 mod story;
 mod roles;
+mod captions;
 mod rows;
 mod spans;
 mod scopes;
@@ -67,6 +70,10 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
 impl<P: CommitProtocol> Simulated for Commit<P> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transaction {
         clients::request(client, nth, draws)
+    }
+
+    fn load(words: &Words) -> Result<Load<P>, KnobError> {
+        clients::load(words)
     }
 
     fn promise() -> Promise<P> {
@@ -154,6 +161,10 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
 
     fn roles() -> Option<Box<dyn Roles<P>>> {
         Some(Box::new(roles::CommitRoles::default()))
+    }
+
+    fn captions() -> Option<Box<dyn Captions<P>>> {
+        Some(Box::new(captions::CommitCaptions::default()))
     }
 
     fn holds() -> Option<Box<dyn Holds<P>>> {

@@ -46,6 +46,11 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
         None
     }
 
+    /// Returns whether this node knows that all have voted yes, and does not know the decision yet. Only three-phase commit has such a state.
+    fn has_pre_committed(&self, _txn: TxnId) -> bool {
+        false
+    }
+
     /// What a message asks of its receiver, as the rows in Jaeger call it. An answer is no question, even if it goes to another
     /// node than the one that asked.
     fn question(message: &Self::Message) -> Option<&'static str> {
@@ -107,6 +112,12 @@ impl CommitProtocol for ThreePhase {
     /// own.
     fn needed(nodes: u32) -> u32 {
         nodes
+    }
+
+    const LECTURE: &'static str = include_str!("lecture-3pc.toml");
+
+    fn has_pre_committed(&self, txn: TxnId) -> bool {
+        self.persistent().pre_committed.contains(&txn)
     }
 
     fn undecided(&self) -> Option<TxnId> {

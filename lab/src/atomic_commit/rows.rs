@@ -76,6 +76,15 @@ fn status(decision: Decision) -> Status {
     if decision == Decision::Commit { Status::Committed } else { Status::Aborted }
 }
 
+/// A transaction as [`typed`] reads it.
+pub(super) fn written(transaction: &Transaction) -> String {
+    let operation = |op: &MicroOp| match op {
+        MicroOp::Append { key, value } => format!("{}={value}", short::name(key.0)),
+        MicroOp::Read { key } => format!("get {}", short::name(key.0)),
+    };
+    transaction.0.iter().map(operation).collect::<Vec<_>>().join(", ")
+}
+
 /// Reads operations with commas between them. Each key has a list, so `x=1` appends to it.
 pub(super) fn typed(text: &str) -> Result<Transaction, String> {
     let operation = |text: &str| {

@@ -98,17 +98,30 @@ pub(super) fn predicates<P: CommitProtocol>() -> Predicates<P> {
     fn first<P: CommitProtocol>(nodes: Nodes<'_, P>, is_it: impl Fn(View) -> bool) -> Option<NodeId> {
         nodes.iter().find(|(_, node)| is_it(node.view())).map(|(id, _)| id)
     }
-    Predicates::default()
+    let predicates = Predicates::default()
         .with("coordinator_waits_for_votes", |nodes| first(nodes, |view| view.open > 0))
         .with("coordinator_waits_for_acks", |nodes| first(nodes, |view| view.unacknowledged > 0))
         .with("participant_has_promised", |nodes| first(nodes, |view| view.prepared > 0))
-        .with("all_participants_have_promised", |nodes| whom_all_wait_for(nodes))
+        .with("all_participants_have_promised", |nodes| whom_all_wait_for(nodes, has_promised));
+    match P::KINDS.contains(&"PreCommit") {
+        true => predicates.with("all_participants_have_pre_committed", |nodes| {
+            whom_all_wait_for(nodes, P::has_pre_committed)
+        }),
+        false => predicates,
+    }
 }
 
-/// The coordinator of a transaction to which all participants have promised to commit, and whose decision none of them knows. Without it,
+fn has_promised<P: CommitProtocol>(node: &P, txn: TxnId) -> bool {
+    node.branches().branch(txn).is_some()
+}
+
+/// The coordinator of a transaction in which all participants have come this far, and whose decision none of them knows. Without it,
 /// they cannot go on in two-phase commit.
-fn whom_all_wait_for<P: CommitProtocol>(nodes: Nodes<'_, P>) -> Option<NodeId> {
-    let waits = |txn, id| nodes.get(id).is_some_and(|node: &P| node.branches().branch(txn).is_some());
+fn whom_all_wait_for<P: CommitProtocol>(
+    nodes: Nodes<'_, P>,
+    has_come: fn(&P, TxnId) -> bool,
+) -> Option<NodeId> {
+    let waits = |txn, id| nodes.get(id).is_some_and(|node| has_come(node, txn));
     let promised = nodes.iter().flat_map(|(_, node)| node.branches().prepared());
     let mut waiting = promised
         .filter(|(txn, branch)| branch.participants.iter().all(|participant| waits(*txn, *participant)));

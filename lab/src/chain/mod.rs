@@ -25,7 +25,7 @@ use synod_telemetry::Narrator;
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
-    film::Holds,
+    film::{Captions, Holds, Plain},
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -220,6 +220,13 @@ impl<R: Answered> Simulated for ChainReplication<R> {
 
     fn ask(command: &Command) -> String {
         command.to_string()
+    }
+
+    fn captions() -> Option<Box<dyn Captions<ChainNode>>> {
+        Some(Box::new(Plain {
+            event: Self::caption,
+            request: |command| Some(key_value::short::written(command)),
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<ChainNode>>> {

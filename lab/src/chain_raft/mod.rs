@@ -12,6 +12,7 @@
 //! | `watch.rs` | the invariants |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
+//! | `captions.rs` | the captions of films and of the stage |
 //! | `rows.rs` | what a node holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //!
@@ -25,7 +26,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     chain::Chain,
-    film::Holds,
+    film::{Captions, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -39,6 +40,7 @@ mod master;
 mod watch;
 mod situations;
 mod story;
+mod captions;
 mod rows;
 mod spans;
 
@@ -214,6 +216,10 @@ impl Simulated for ChainRaft {
             },
             _ => &[],
         }
+    }
+
+    fn captions() -> Option<Box<dyn Captions<ChainRaftNode>>> {
+        Some(Box::new(captions::ChainRaftCaptions::default()))
     }
 
     fn holds() -> Option<Box<dyn Holds<ChainRaftNode>>> {

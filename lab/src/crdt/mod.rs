@@ -21,7 +21,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     differing,
-    film::{Holds, Rank, Role, Roles},
+    film::{Captions, Holds, Plain, Rank, Role, Roles},
     load::{Load, Words},
     simulated::{Invariants, Simulated, Usual},
 };
@@ -145,6 +145,10 @@ impl Simulated for Crdt {
             CrdtEvent::Learned { from } | CrdtEvent::Delivered { from } => format!("learns from {from}"),
             CrdtEvent::Refused { from, why } => format!("refuses what {from} said: {why}"),
         })
+    }
+
+    fn captions() -> Option<Box<dyn Captions<CrdtNode>>> {
+        Some(Box::new(Plain { event: Self::caption, request: |request| Some(rows::written(request)) }))
     }
 
     fn holds() -> Option<Box<dyn Holds<CrdtNode>>> {

@@ -26,6 +26,21 @@ pub(super) fn typed(text: &str) -> Result<Request<Change>, String> {
     request(text).ok_or_else(|| "tag 1#2, untag 1#2, vote 1, title 7, type a, read".to_owned())
 }
 
+/// A request as [`typed`] reads it. Some changes cannot be typed, and are only named.
+pub(super) fn written(request: &Request<Change>) -> String {
+    let Request::Change(change) = request else { return "read".to_owned() };
+    match change {
+        Change::Tag { topic, tag } => format!("tag {topic}#{tag}"),
+        Change::Untag { topic, tag } => format!("untag {topic}#{tag}"),
+        Change::Vote(by) => format!("vote {by}"),
+        Change::Name(title) => format!("title {title}"),
+        Change::Type { letter, .. } => format!("type {letter}"),
+        Change::RemoveTopic(topic) => format!("remove topic {topic}"),
+        Change::Delete { .. } => "delete a letter".to_owned(),
+        Change::Move { folder, into } => format!("move {folder} into {into}"),
+    }
+}
+
 fn request(text: &str) -> Option<Request<Change>> {
     let words: Vec<&str> = text.split([' ', '#']).filter(|word| !word.is_empty()).collect();
     Some(Request::Change(match words[..] {

@@ -24,7 +24,7 @@ use synod_telemetry::Narrator;
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
-    film::Holds,
+    film::{Captions, Holds, Plain},
     key_value, load,
     paxos::larger_than_majority,
     promise::Promise,
@@ -187,6 +187,20 @@ impl Simulated for MultiPaxos {
 
     fn say(response: &Response) -> String {
         response.to_string()
+    }
+
+    fn captions() -> Option<Box<dyn Captions<MultiPaxosNode>>> {
+        let event = |event: &MultiPaxosEvent| match event {
+            MultiPaxosEvent::Refused { ballot, why: multi::Why(Some(why)), .. } => {
+                Some(format!("refuses {ballot}: {why}"))
+            }
+            _ => event.caption(),
+        };
+        let request = |request: &Request| match request {
+            Request::Command(command) => Some(crate::key_value::short::written(command)),
+            _ => Some(request.to_string()),
+        };
+        Some(Box::new(Plain { event, request }))
     }
 
     fn holds() -> Option<Box<dyn Holds<MultiPaxosNode>>> {

@@ -21,7 +21,7 @@ use synod_simulator::{Draws, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
-    film::Holds,
+    film::{Captions, Holds, Plain},
     promise::Promise,
     simulated::{Invariants, Simulated, Usual},
     summary::Summary,
@@ -129,6 +129,16 @@ impl Simulated for Paxos {
 
     fn say(chosen: &Proposal) -> String {
         format!("chosen: {chosen}")
+    }
+
+    fn captions() -> Option<Box<dyn Captions<PaxosNode>>> {
+        let event = |event: &PaxosEvent| match event {
+            PaxosEvent::Refused { ballot, promised } => {
+                Some(format!("refuses {ballot}: it has promised {promised}"))
+            }
+            _ => event.caption(),
+        };
+        Some(Box::new(Plain { event, request: |proposal| Some(Self::ask(proposal)) }))
     }
 
     fn holds() -> Option<Box<dyn Holds<PaxosNode>>> {

@@ -11,7 +11,7 @@ use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, clients, rows, situ
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
-    film::Holds,
+    film::{Captions, Holds},
     key_value::short,
     load::{Load, Words},
     promise::Promise,
@@ -191,6 +191,13 @@ impl Simulated for FullRaft {
 
     fn renamed(what: &What<'_, FullNode>) -> &'static [(&'static str, &'static str)] {
         super::renamed_in(what)
+    }
+
+    fn captions() -> Option<Box<dyn Captions<FullNode>>> {
+        Some(Box::new(super::captions::RaftCaptions::new(|request: &Request<Command>| match request {
+            Request::Command(command) => short::written(command),
+            _ => request.to_string(),
+        })))
     }
 
     fn holds() -> Option<Box<dyn Holds<FullNode>>> {

@@ -22,7 +22,7 @@ use synod_telemetry::Narrator;
 use crate::{
     comparison::{Replicates, Victim},
     confirmed_reads::ConfirmedReads,
-    film::Holds,
+    film::{Captions, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -34,6 +34,7 @@ mod full;
 mod clients;
 mod situations;
 mod story;
+pub(crate) mod captions;
 pub(crate) mod rows;
 mod spans;
 mod scopes;
@@ -169,6 +170,10 @@ impl Simulated for Raft {
 
     fn renamed(what: &What<'_, RaftNode>) -> &'static [(&'static str, &'static str)] {
         renamed_in(what)
+    }
+
+    fn captions() -> Option<Box<dyn Captions<RaftNode>>> {
+        Some(Box::new(captions::RaftCaptions::new(key_value::short::written)))
     }
 
     fn holds() -> Option<Box<dyn Holds<RaftNode>>> {

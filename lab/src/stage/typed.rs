@@ -6,15 +6,19 @@ use synod_simulator::{from_json, untimed::Action};
 
 use crate::{
     counterexample::actions::{self, Line},
+    film::asked,
     simulated::Simulated,
     subject::Subject,
 };
 
-/// An action whose request is still the text that a person typed. [`Subject::actions`] reads it as it reads any other action.
+/// A question of the stage that needs the types of the algorithm. [`Subject::actions`] reads it as it reads an action.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Typed {
+    /// An action whose request is still the text that a person typed.
     Typed { client: ClientId, via: NodeId, text: String },
+    /// An action, as replay files have it, whose request is to be spelled as a person types it.
+    Spelled(String),
 }
 
 /// The action in which a client asks a node for what a person typed.
@@ -31,10 +35,31 @@ pub fn typed_request(
     (subject.actions)(&[&line.map_err(|error| error.to_string())?]).map_err(|(_, error)| error.to_string())
 }
 
-/// Reads the lines of a replay file, or a single action that [`typed_request`] made.
+/// An action in words, with its request as a person types it: `c1 asks n1: x=1`.
+pub fn in_words(subject: &Subject, action: &Line) -> String {
+    let spelled = || {
+        let line = serde_json::to_string(&Typed::Spelled(action.json.clone())).ok()?;
+        Some((subject.actions)(&[&line]).ok()?.pop()?.text)
+    };
+    action.json.starts_with(r#"{"request""#).then(spelled).flatten().unwrap_or_else(|| action.text.clone())
+}
+
+fn spelled<A: Simulated>(json: &str) -> Result<Vec<Line>, (usize, serde_json::Error)> {
+    let read = actions::parsed::<A::Node>([json].iter().copied())?;
+    let mut lines = actions::written(&read);
+    if let ([Action::Request { client, via, request, arrives }], [line]) = (&read[..], &mut lines[..]) {
+        let late = if *arrives { "" } else { " (on its way)" };
+        line.text = format!("{client} asks {via}: {}{late}", asked::<A>(request));
+    }
+    Ok(lines)
+}
+
+/// Reads the lines of a replay file, or a single line that [`typed_request`] or [`in_words`] made.
 pub(crate) fn read<A: Simulated>(lines: &[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)> {
-    let Some(Typed::Typed { client, via, text }) = only_typed(lines) else {
-        return actions::read::<A>(lines);
+    let (client, via, text) = match only_typed(lines) {
+        Some(Typed::Typed { client, via, text }) => (client, via, text),
+        Some(Typed::Spelled(json)) => return spelled::<A>(&json),
+        None => return actions::read::<A>(lines),
     };
     match A::typed(client, text.trim()) {
         Ok(request) => {

@@ -1,6 +1,8 @@
 // The stage: a column for each node with what can happen there, and the film of what happened. All texts stay texts.
 const $ = (id) => document.getElementById(id);
 let cutOff = [], examples = '', drawn = 0;
+// The last step of the film after each order that was not taken back.
+let ends = [];
 // Orders wait for each other, so that a key that is pressed quickly loses none and none overtakes another.
 let orders = Promise.resolve();
 const KINDS = [['deliver', 'Arrives'], ['fire', 'Timers'], ['ask', 'A client asks']];
@@ -88,9 +90,9 @@ function column(node, role, choices) {
   for (const [wanted, title] of KINDS) {
     const rows = choices.filter(({ kind }) => kind === wanted).map(row);
     if (!rows.length) continue;
-    const list = element('ul');
-    list.append(...rows);
-    section.append(element('div', title), list);
+    const list = element('ul', '', { className: wanted });
+    list.append(element('li', title, { className: 'kind' }), ...rows);
+    section.append(list);
   }
   return section;
 }
@@ -135,6 +137,7 @@ function show(state) {
     section.append(element('h2', 'clients'), list);
     $('nodes').append(section);
   }
+  ends = [...ends.filter((end) => end < last), last];
   // Another address each time, so that the browser loads the film anew; it opens at the last step.
   $('film').src = `film?${actions.length}-${Date.now()}#step=${last ?? 0}`;
   document.documentElement.dataset.ready = actions.length;
@@ -156,7 +159,11 @@ $('go-on').onclick = KEYS.g;
 $('step').onclick = KEYS.s;
 $('back').onclick = KEYS.b;
 // The stage and its film hand each other their keys, so that it does not matter in which of them one clicked last.
-globalThis.synodStage = { takesKey, continueFrom: (step) => order({ from_step: step }) };
+globalThis.synodStage = {
+  takesKey,
+  continueFrom: (step) => order({ from_step: step }),
+  endOfOrderBefore: (step) => ends.findLast((end) => end < step),
+};
 addEventListener('keydown', (event) => {
   if (event.ctrlKey || event.metaKey || event.altKey || event.target.type === 'text') return;
   if (!takesKey(event)) $('film').contentWindow.synodFilm?.onKey(event);

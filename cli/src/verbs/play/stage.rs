@@ -6,7 +6,7 @@ use synod_film::Film;
 use synod_lab::{
     Counterexample, Subject,
     counterexample::{actions::Line, nothing},
-    stage::{GoOn, Missing, Scene, typed_request},
+    stage::{GoOn, Missing, Scene, in_words, typed_request},
 };
 use synod_protocol::{ClientId, NodeId};
 use synod_telemetry::trace_file::TraceFileError;
@@ -34,7 +34,7 @@ impl Answer {
 /// How many actions the cluster may carry out by itself before the person sees the result.
 const MOST_AT_ONCE: usize = 200;
 
-/// A single step looks so many timers ahead for something that has a caption. An idle cluster sends heartbeats for ever.
+/// An order looks so many timers ahead for something to show. An idle cluster sends heartbeats for ever.
 const MOST_ROUNDS: usize = 12;
 
 /// More actions than these take a noticeable time to play again after each order.
@@ -112,7 +112,7 @@ impl Stage {
         let state = json!({
             "algorithm": self.subject.name,
             "nodes": self.played.nodes,
-            "actions": self.played.actions().iter().map(|line| &line.text).collect::<Vec<_>>(),
+            "actions": self.played.actions().iter().map(|line| in_words(self.subject, line)).collect::<Vec<_>>(),
             "last_step": film.as_ref().and_then(Film::last_step),
             "roles": film.map(|film| film.roles()).unwrap_or_default(),
             "held": (self.subject.properties)(&self.played.node),
@@ -296,6 +296,15 @@ impl Stage {
             }
             lines(&mut self.played).truncate(actions.unwrap_or(first_round));
             self.play(&GoOn::default());
+        } else {
+            // A timer that fires with nothing to deliver and nothing to tell would look like a key that does not work.
+            for rounds in 1..MOST_ROUNDS {
+                let are_only_timers = self.played.actions().len() == had + rounds;
+                if !are_only_timers || self.recorded().is_ok_and(|film| film.next_caption(from).is_some()) {
+                    break;
+                }
+                is_done &= self.play(&go_on);
+            }
         }
         if !is_done || self.played.actions().len() == had {
             self.return_to(before);

@@ -129,3 +129,73 @@ fn a_simulated_run_is_continued_in_the_state_that_its_film_shows() {
     order(&mut stage, json!({ "step": [] }));
     assert!(steps::until(subject, &run, u64::MAX).is_err_and(|why| why.contains("choose an earlier step")));
 }
+
+/// The captions that the algorithm gives to the steps of the stage.
+fn captions(stage: &Stage) -> Vec<String> {
+    let header = Reader::new(stage.trace.as_slice()).expect("it is a trace").header().clone();
+    let mut interpreter = (stage.subject.interpreter)(&header).expect("every algorithm has one");
+    let lines = stage.trace.split_inclusive(|byte| *byte == b'\n').skip(1);
+    let captions = lines.filter_map(|line| {
+        interpreter.step(line);
+        interpreter.caption()
+    });
+    captions.collect()
+}
+
+#[test]
+fn captions_say_why_a_server_refuses_and_that_a_leader_stops_leading() {
+    let mut stage = raft();
+    order(&mut stage, json!({ "go_on": [] }));
+    order(&mut stage, json!({ "ask": "x=1", "node": 1 }));
+    for cut_off in [json!([1]), json!([])] {
+        for _ in 0..5 {
+            order(&mut stage, json!({ "go_on": cut_off }));
+        }
+    }
+    let captions = captions(&stage);
+    let count = |words: &str| captions.iter().filter(|caption| caption.contains(words)).count();
+    assert_eq!(count("learns of term 2 and STOPS LEADING"), 1, "{captions:#?}");
+    assert!(count("refuses the entries of n1: it is in term 2 already") > 0, "{captions:#?}");
+    let mut refusals = captions.iter().filter(|it| it.contains("refuses") || it.contains("would not"));
+    assert!(refusals.all(|caption| caption.contains(": it")), "{captions:#?}");
+}
+
+#[test]
+fn letting_it_go_on_does_more_than_fire_a_timer_that_shows_nothing() {
+    let mut stage = raft();
+    order(&mut stage, json!({ "go_on": [] }));
+    for _ in 0..10 {
+        let (had, said) = (stage.played.actions().len(), captions(&stage).len());
+        order(&mut stage, json!({ "go_on": [1] }));
+        let new = &stage.played.actions()[had..];
+        assert!(
+            new.iter().any(|it| !it.text.ends_with(" fires")) || captions(&stage).len() > said,
+            "{new:?}"
+        );
+    }
+}
+
+#[test]
+fn a_request_is_spelled_as_it_is_typed() {
+    for (name, typed) in [
+        ("raft", "x=1"),
+        ("multipaxos", "get y"),
+        ("chain", "x=1"),
+        ("chain-raft", "delete z"),
+        ("3pc", "x=1, get z"),
+        ("crdt", "tag 1#2"),
+    ] {
+        let subject = &ALGORITHMS.iter().find(|entry| entry.name() == name).expect("it is known").subject;
+        let node = (subject.node)(&Config { nodes: 3, ..Config::new(0) });
+        let (violation, course) = (nothing(""), Course::Actions(Vec::new()));
+        let mut stage =
+            Stage::new((subject, Counterexample { seed: None, nodes: 3, node, violation, course }));
+        let state = order(&mut stage, json!({ "ask": typed, "node": 2 }));
+        assert_eq!(state["actions"][0], format!("c1 asks n2: {typed}"), "{name}");
+        let action: Json = serde_json::from_str(&stage.played.actions()[0].json).expect("it is JSON");
+        let in_film = read(&stage).0.request(&action["request"]["request"].to_string());
+        assert_eq!(in_film.as_deref(), Some(typed), "{name}");
+        let mut offered = stage.scene.choices.iter().filter(|choice| choice.kind == "ask");
+        assert!(offered.all(|choice| !choice.text.contains(['{', '('])), "{name}");
+    }
+}

@@ -1,0 +1,35 @@
+//! The run that `synod run` makes of an algorithm if nobody asks for another.
+use std::time::Duration;
+
+use synod_simulator::Scenario;
+
+use super::{Simulated, scenario};
+
+/// The defaults of `synod run` for an algorithm: how large and how long the run is, and its scenario.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Usual {
+    pub nodes: u32,
+    pub clients: u32,
+    pub operations: u64,
+    pub sim_time: Duration,
+    /// `None`: all faults that the algorithm is made for.
+    pub scenario: Option<Scenario>,
+}
+
+/// A minute is long enough for every class of faults to strike.
+impl Default for Usual {
+    fn default() -> Self {
+        Usual { nodes: 5, clients: 8, operations: 3_000, sim_time: Duration::from_secs(60), scenario: None }
+    }
+}
+
+impl Usual {
+    /// A run that follows a scenario: the text of a file like those in `scenarios/`.
+    ///
+    /// # Panics
+    /// The scenario makes no sense.
+    pub fn following<A: Simulated>(text: &str) -> Usual {
+        let scenario = scenario::<A>(text).unwrap_or_else(|error| panic!("{}: {error}", A::NAME));
+        Usual { scenario: Some(scenario), ..Usual::default() }
+    }
+}
