@@ -101,7 +101,7 @@ function whatItDid(film, step, choose) {
 
 // All that a client did for the call of this step, and what it was sent: why a call has no answer shows here.
 function aboutCall(film, step) {
-  const { steps, packets, values, nodes } = film;
+  const { steps, packets, nodes } = film;
   const who = steps.lane[step], call = film.calls[who - nodes]?.find(({ number, start, end }) => number === steps.detail[step] && start <= step && step <= end);
   if (!call) return [];
   const found = [];
