@@ -10,10 +10,10 @@ use crate::{
 
 const EXAMPLES: &str = "\
 Examples:
-  synod lab list                                  the labs, in the order of a course
-  synod lab start ping ../ping                    a project with a handout, and three functions to write
-  synod lab hint --level 2                        in a project: help with the part that failed last
-  synod lab grade --lab ping class/* --format csv  the points of a class";
+  synod lab list                         the labs, in the order of a course
+  synod lab start ping ../ping           a project with a handout, and three functions to write
+  synod lab hint --level 2               in a project: help with the part that failed last
+  synod lab grade class/* --format csv   the points of a class";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
