@@ -16,6 +16,8 @@ Examples:
   synod lab grade class/* --format csv   the points of a class";
 
 #[derive(Debug, Args)]
+// clap names a group after each struct, and the flattened one has the same name.
+#[group(skip)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct LabArgs {
     #[command(flatten)]
