@@ -22,9 +22,6 @@ pub(crate) const PATIENCE: u64 = 20_000_000;
 /// How many steps may be made to shrink a run by its deviations: some seconds' worth.
 const TIMED_PATIENCE: u64 = 10_000_000;
 
-/// How many steps may be made to find a violation again without leases: about a second's worth.
-const STEPS_WITHOUT_LEASES: u64 = 2_000_000;
-
 /// A counterexample, and how it was shrunk.
 #[derive(Clone, Debug)]
 pub struct Found {
@@ -46,7 +43,11 @@ impl Effort {
     /// What a person should know of it.
     pub fn note(self) -> Option<String> {
         let Effort { tries, is_cut_short } = self;
-        is_cut_short.then(|| format!("  shrinking was given up after {tries} tries: a shorter way may exist"))
+        is_cut_short.then(|| {
+            format!(
+                "  shrinking was given up after {tries} tries: a shorter way may exist, also in another seed"
+            )
+        })
     }
 }
 
@@ -85,31 +86,10 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node: &Json) -> Shrunk {
         actions: extract.into_actions(),
         violation: violation.clone(),
     };
-    let found = shrink::<A>(list, Some(config.seed), node.clone(), PATIENCE);
-    match found.or_else(|| without_leases::<A>(config, &node, &violation)) {
+    match shrink::<A>(list, Some(config.seed), node, PATIENCE) {
         Some(found) => Shrunk::Found(Box::new(found)),
         None => Shrunk::NeedsTimes(violation),
     }
-}
-
-/// A list of actions cannot repeat what nodes read on their clocks, even if the violation has nothing to do with that. So this turns off
-/// what trusts clocks, and looks for the same violation under the same faults, in this seed and the following ones.
-fn without_leases<A: Simulated>(config: &Config, node: &ConfigOf<A>, violation: &Violation) -> Option<Found> {
-    let distrusting = A::on_clocks(node.clone(), None);
-    if distrusting == *node || config.deviations.is_some() {
-        return None;
-    }
-    let (mut other, mut steps) = (config.clone(), 0);
-    while steps < STEPS_WITHOUT_LEASES {
-        let (ended, extract) = run::<A, _>(&other, distrusting.clone(), Extract::default()).ok()?;
-        if let Some(violation) = ended.violation.filter(|found| untimed::is_same(found, violation)) {
-            let list =
-                untimed::Counterexample { nodes: config.nodes, actions: extract.into_actions(), violation };
-            return shrink::<A>(list, Some(config.seed), distrusting, PATIENCE);
-        }
-        (other.seed, steps) = (other.seed.wrapping_add(1), steps + ended.counts.steps.max(1_000));
-    }
-    None
 }
 
 /// Shrinks the actions of a replay file. The file may name the wrong violation, so the actions are played to see which one they
