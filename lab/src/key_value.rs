@@ -12,8 +12,7 @@ use crate::{
     promise::Promise,
 };
 
-#[cfg(feature = "raft")]
-pub(crate) mod short;
+pub mod short;
 
 /// The load of clients if nobody asks for another. Half of the calls read, and most are about few of the ten keys. No value is
 /// written twice, so that a history shows which write a read saw.

@@ -6,19 +6,19 @@ const NAMES: [&str; 3] = ["x", "y", "z"];
 
 const EXAMPLES: &str = "x=1, get x, y+=a, delete z, cas k3 1 2";
 
-pub(crate) fn name(key: Key) -> String {
+pub fn name(key: Key) -> String {
     let name = usize::try_from(key).ok().and_then(|key| NAMES.get(key));
     name.map_or_else(|| format!("k{key}"), |name| (*name).to_owned())
 }
 
 /// The key with this name or number.
-pub(crate) fn key(name: &str) -> Option<Key> {
+pub fn key(name: &str) -> Option<Key> {
     let name = name.trim();
     let named = NAMES.iter().position(|known| *known == name).map(|key| key as Key);
     named.or_else(|| name.strip_prefix('k').unwrap_or(name).parse().ok())
 }
 
-pub(crate) fn written(command: &Command) -> String {
+pub fn written(command: &Command) -> String {
     let key = name(command.key());
     match command {
         Command::Get { .. } => format!("get {key}"),
@@ -33,7 +33,7 @@ pub(crate) fn written(command: &Command) -> String {
 ///
 /// # Errors
 /// The text is no command. The error has examples.
-pub(crate) fn typed(text: &str) -> Result<Command, String> {
+pub fn typed(text: &str) -> Result<Command, String> {
     command(text).ok_or_else(|| EXAMPLES.to_owned())
 }
 
