@@ -13,6 +13,7 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, library::*, sc
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
+#[allow(dead_code, reason = "the judge needs only the usual requests")]
 mod clients;
 
 type Cluster<'a> = Script<'a, TwoPhase>;
