@@ -159,7 +159,7 @@ struct Group {
 struct Sent {
     message: CausalMessage<u64>,
     name: Dot,
-    /// What its sender had delivered before.
+    /// The messages that the sender had delivered before it sent this one.
     causes: BTreeSet<usize>,
 }
 

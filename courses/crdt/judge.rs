@@ -63,7 +63,7 @@ pub fn a_set_stays_small(trial: &Trial) -> Verdict {
     })
 }
 
-/// What the judge has to know of a data type.
+/// A data type that the judge can change, merge and read.
 trait Replicated: Clone + Debug + Default + Eq {
     type Change: Copy + Debug;
 
@@ -73,7 +73,7 @@ trait Replicated: Clone + Debug + Default + Eq {
     fn merge(&mut self, other: &Self);
     fn words(change: Self::Change) -> String;
     fn reading(&self) -> String;
-    /// What a replica may read that knows of these updates.
+    /// Returns the readings that are correct for a replica which has received these updates.
     fn allowed(known: &[&Update<Self>]) -> Vec<String>;
 }
 

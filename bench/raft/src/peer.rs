@@ -1,6 +1,6 @@
 //! raft-rs with `MemStorage`, batched appends, messages of any size, and no logging.
 //!
-//! It has no sessions, and its log is cut without a snapshot. A server takes all messages that wait before it makes one `Ready`.
+//! raft-rs has no sessions, and its log is cut without a snapshot. A server takes all messages that wait before it makes one `Ready`.
 use std::hint::black_box;
 
 use raft::{

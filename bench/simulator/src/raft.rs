@@ -1,4 +1,4 @@
-//! The five-node Raft of `synod run raft`, with its store and its clients.
+//! Five nodes of Figure 2's `Raft`, with the store and the clients of `synod run raft`.
 use std::time::Duration;
 
 use synod_lab::{Simulated, Usual, raft::Raft};

@@ -48,7 +48,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "LIST", value_parser = faults)]
     pub faults: Option<Faults>,
 
-    /// What strikes when, and whom: a file like those in scenarios/ (docs/scenarios.md)
+    /// A file that says which faults strike which nodes, and when; like those in scenarios/ (docs/scenarios.md)
     #[arg(long, value_name = "FILE")]
     pub scenario: Option<PathBuf>,
 

@@ -159,7 +159,7 @@ fn subject_and_beginning(args: &PlayArgs) -> Result<(&'static synod_lab::Subject
 /// The replay file within a film; `None`: the file is no page.
 fn origin_of_film(file: &Path) -> Result<Option<String>, Failure> {
     let mut bytes = Vec::new();
-    // Whoever reads the file as a replay file reports that it cannot be read.
+    // A read error is ignored here, because the reader of replay files reports it.
     let mut input = open(file)?;
     let is_page = input.fill_buf().is_ok_and(|first| first.starts_with(b"<"));
     if !is_page || input.read_to_end(&mut bytes).is_err() {

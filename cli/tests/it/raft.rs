@@ -1,4 +1,4 @@
-//! What goes beyond Figure 2, as `docs/raft.md` has users ask for it.
+//! These tests use Raft's leases and settings from the command line, as `docs/raft.md` describes them.
 use crate::{folder, stderr, stdout, synod};
 
 const LEASE_HUNT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/lease-hunt.toml");

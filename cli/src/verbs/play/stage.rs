@@ -81,7 +81,7 @@ impl Stage {
         Stage { subject, played, cuts: Vec::new(), before, scene, trace, told: String::new() }
     }
 
-    /// The same stage, with a sentence that the page shows until the first order.
+    /// Sets the sentence that the page shows until the user gives the first order.
     pub(super) fn telling(self, told: String) -> Stage {
         Stage { told, ..self }
     }
@@ -198,7 +198,7 @@ impl Stage {
         Before { actions: Actions::First(self.played.actions().len()), cuts: self.cuts.clone() }
     }
 
-    /// The same for an order that changes earlier actions.
+    /// Saves all actions and cuts, so that an order which changes earlier actions can be taken back.
     fn now_in_full(&self) -> Before {
         Before { actions: Actions::Others(self.played.actions().to_vec()), cuts: self.cuts.clone() }
     }

@@ -10,7 +10,7 @@ use super::{lines, stage::MOST_ACTIONS};
 /// A run takes a few steps for each action, so no later step can be reached with the actions that a stage takes.
 const MOST_STEPS: u64 = 5 * MOST_ACTIONS as u64;
 
-/// What happened up to a step, and a warning if the stage cannot show the same state as the film.
+/// Returns the actions of a run up to a step, and a warning if the stage cannot show the same state as the film.
 ///
 /// # Errors
 /// The run has no such step, or it lies too far into the run.

@@ -1,4 +1,4 @@
-//! What a lecturer does on the stage: types requests, goes step by step, and continues from a step of a film.
+//! These tests direct the stage as a lecturer does: they type requests, go step by step, and continue from a step of a film.
 use serde_json::json;
 use synod_film::{Interpreter, Row};
 use synod_lab::{ALGORITHMS, counterexample::Course};
