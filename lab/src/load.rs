@@ -7,7 +7,7 @@ use synod_simulator::{self as simulator, Draws, Repeat};
 /// The words that describe a load. They belong to the algorithm; the simulator only keeps them.
 pub type Words = BTreeMap<String, String>;
 
-type Ask<N> = dyn Fn(ClientId, u64, &mut Draws) -> <N as Node>::Request + Send + Sync + 'static;
+pub(crate) type Ask<N> = dyn Fn(ClientId, u64, &mut Draws) -> <N as Node>::Request + Send + Sync + 'static;
 
 /// What the clients of a cluster ask.
 pub struct Load<N: Node> {
@@ -25,6 +25,10 @@ impl<N: Node> Load<N> {
     #[must_use]
     pub fn repeating(self, repeat: Option<Repeat<N>>) -> Self {
         Load { repeat, ..self }
+    }
+
+    pub(crate) fn asks(&self) -> &Ask<N> {
+        &*self.ask
     }
 }
 

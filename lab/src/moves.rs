@@ -1,49 +1,87 @@
-//! The second run of each seed of a sweep: one that is drawn in large moves, without times.
+//! The two untimed runs of each seed of a sweep: one in large moves, and one with late replies.
 //!
-//! Single faults rarely lead to what needs two leaders, or an answer that comes a term too late; moves do within thousands of seeds. Then
-//! nothing strikes any more, and every call must be answered.
-use std::cell::RefCell;
+//! Single faults rarely lead to two leaders, or to a reply that comes a term or a disk too late; these schedules do within thousands
+//! of seeds. Each run ends without faults, and then every call must be answered.
+use std::{cell::RefCell, collections::BTreeSet};
 
-use synod_protocol::{ConfigOf, Violation};
+use synod_protocol::{ConfigOf, NodeId, Nodes, Violation};
 use synod_simulator::{
-    Config, DynObserver, Fault,
-    untimed::{self, Judge as _, Moves, World, in_repeating_moves},
+    Config, Draws, DynObserver, Fault, Site,
+    untimed::{self, Action, Judge as _, LostDisks, Moves, World, in_repeating_moves, with_late_replies},
 };
 
 use crate::{
     counterexample::search::{Found, PATIENCE, shrink},
+    load::Load,
     simulated::Simulated,
     subject::drawn,
-    verdict::{CLIENTS, Judge, is_of_time},
+    verdict::{CLIENTS, Judge, can_spare_disk, is_of_time},
 };
 
-/// What the run of this seed violates.
+/// What the untimed runs of this seed violate.
 pub(crate) fn violation<A: Simulated>(config: &Config) -> Option<Violation> {
-    run::<A>(config, drawn::<A>(config)).map(|found| found.violation)
+    failing::<A>(config).map(|(found, _)| found.violation)
 }
 
-/// Makes the run of this seed, and shrinks the violation that it ends in.
+/// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn found<A: Simulated>(config: &Config) -> Option<Found> {
-    let node = drawn::<A>(config);
-    shrink::<A>(run::<A>(config, node.clone())?, Some(config.seed), node, PATIENCE)
+    let (found, node) = failing::<A>(config)?;
+    shrink::<A>(found, Some(config.seed), node, PATIENCE)
 }
 
-fn run<A: Simulated>(config: &Config, node: ConfigOf<A>) -> Option<untimed::Counterexample<A::Node>> {
-    // Moves take any time, and cut nodes off. An algorithm that relies on a network which does neither cannot be held to them.
+/// A run that ends in a violation, and the settings of its nodes.
+type Failing<A> = (untimed::Counterexample<<A as synod_protocol::Algorithm>::Node>, ConfigOf<A>);
+
+fn failing<A: Simulated>(config: &Config) -> Option<Failing<A>> {
+    // These runs take any time and cut nodes off, which an algorithm for a synchronous network need not survive.
     if A::TRUSTS_TIMERS || !A::FAULTS.contains(&Fault::Partition) {
         return None;
     }
-    let judge = Judge::<A> { nodes: config.nodes, config: node, goes_on: false };
+    in_large_moves::<A>(config).or_else(|| with_late::<A>(config.seed))
+}
+
+fn in_large_moves<A: Simulated>(config: &Config) -> Option<Failing<A>> {
+    let judge = Judge::<A> { nodes: config.nodes, config: drawn::<A>(config), goes_on: false };
+    let moves = moves::<A>(&config.tolerance.spared, &A::request);
+    judged(&judge, &|world| in_repeating_moves(world, config.seed, &moves, A::repeats()))
+}
+
+/// The key of the draws for the cluster of a run with late replies. `draw.rs` has the other keys.
+const LATE: u64 = 1_006;
+
+/// This run draws a cluster of its own, because it takes five servers for two lost disks to leave a majority that knows nothing of them.
+fn with_late<A: Simulated>(seed: u64) -> Option<Failing<A>> {
+    let draws = &mut Draws::new(seed, Site::Swarm, LATE, 0);
+    let loses_disks = A::FAULTS.contains(&Fault::Wipe) && draws.chance(0.5);
+    let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 }.max(A::LEAST_NODES);
+    let words = A::drawn_load(nodes, draws);
+    let (tolerance, load) =
+        (A::tolerance_under(&words, nodes), A::load(&words).unwrap_or_else(|_| Load::new(A::request)));
+    let config = A::drawn_config(nodes, draws);
+    let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, Some(0));
+    let judge = Judge::<A> { nodes, config, goes_on: false };
+    let may_wipe =
+        |all: Nodes<'_, A::Node>, id| can_spare_disk(&tolerance, nodes, id) && judge.may_wipe(all, nodes, id);
+    let lost_disks = loses_disks.then_some(LostDisks { may_wipe: &may_wipe, has_joined: A::is_whole });
+    let moves = moves::<A>(&tolerance.spared, load.asks());
+    judged(&judge, &|world| with_late_replies(world, seed, &moves, A::repeats(), lost_disks.as_ref()))
+}
+
+fn moves<'a, A: Simulated>(
+    spared: &'a BTreeSet<NodeId>,
+    request: &'a crate::load::Ask<A::Node>,
+) -> Moves<'a, A::Node> {
+    Moves { clients: CLIENTS, spared, request, is_favourite: &A::is_favourite }
+}
+
+type Schedule<'a, N> = dyn Fn(&mut World<N, DynObserver<'_, N>>) -> Vec<Action<N>> + 'a;
+
+/// Makes a run, lets the cluster go on without faults, and judges both.
+fn judged<A: Simulated>(judge: &Judge<A>, schedule: &Schedule<'_, A::Node>) -> Option<Failing<A>> {
     let watch = RefCell::new(judge.watch());
     let observer: DynObserver<'_, A::Node> = &watch;
-    let mut world = World::new(config.nodes, judge.config(config.nodes), observer);
-    let moves = Moves {
-        clients: CLIENTS,
-        spared: &config.tolerance.spared,
-        request: &A::request,
-        is_favourite: &A::is_favourite,
-    };
-    let mut actions = in_repeating_moves(&mut world, config.seed, &moves, A::repeats());
+    let mut world = World::new(judge.nodes, judge.config.clone(), observer);
+    let mut actions = schedule(&mut world);
     let violation = judge.end(&mut world).or_else(|| {
         let (late, done) = Judge::<A>::go_on(&mut world);
         // What clients are told now may show what was lost before.
@@ -53,5 +91,5 @@ fn run<A: Simulated>(config: &Config, node: ConfigOf<A>) -> Option<untimed::Coun
         }
         Some(violation)
     })?;
-    Some(untimed::Counterexample { nodes: config.nodes, actions, violation })
+    Some((untimed::Counterexample { nodes: judge.nodes, actions, violation }, judge.config.clone()))
 }

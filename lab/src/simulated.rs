@@ -125,7 +125,7 @@ pub trait Simulated: Algorithm {
     // ── Which faults ──
 
     /// Whether the algorithm is right only if its timers take as long as they say, as a lease does. Then runs in which any timer may fire
-    /// at once are left out: the second run of each seed, and those that would tell a failure without its times.
+    /// at once are left out: the untimed runs of each seed, and those that would tell a failure without its times.
     const TRUSTS_TIMERS: bool = false;
 
     /// The faults that the algorithm is made for. With [`Fault::Wipe`] among them ([`Fault::EVERY`]), a node that lost its

@@ -124,6 +124,7 @@ fn choices<A: Simulated, O: Observer<A::Node>>(world: &World<A::Node, O>) -> Vec
             Action::Fire { node, .. } => ("fire", Some(*node)),
             Action::Crash { node, .. } => ("crash", Some(*node)),
             Action::Boot { node } => ("boot", Some(*node)),
+            Action::Wipe { node } => ("wipe", Some(*node)),
             Action::Request { via, .. } | Action::Retry { via, .. } => ("ask", Some(*via)),
         };
         let text = match action {

@@ -57,9 +57,9 @@ pub struct Subject {
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.
     pub seed: fn(&Config, Option<&Json>) -> Result<(Ended, Tally), ConfigError>,
-    /// Makes a run in large moves that the seed draws, and returns what it violates.
+    /// Makes the untimed runs of the seed, in large moves and with late replies, and returns what they violate.
     pub moves: fn(&Config) -> Option<Violation>,
-    /// Makes the same run in large moves, and shrinks the violation that it ends in.
+    /// Makes the same runs, and shrinks the violation that one ends in.
     pub shrink_moves: fn(&Config) -> Option<search::Found>,
     /// Runs a configuration.
     pub run: fn(&Config, &Json) -> Result<Ended, ConfigError>,

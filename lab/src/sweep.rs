@@ -200,8 +200,10 @@ impl Report {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node = options.overrides.node(subject, &config).ok()?;
         let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
-        let found = repeated::found(subject, &config, &node)
-            .or_else(|| search::investigate(subject, &config, &node))
+        let timed =
+            repeated::found(subject, &config, &node).or_else(|| search::investigate(subject, &config, &node));
+        let is_timed = timed.is_some();
+        let found = timed
             .or_else(|| options.has_moves(subject).then(|| (subject.shrink_moves)(&config)).flatten())?;
         let search::Found { counterexample, before, effort } = &found;
         let name = format!("{}-seed-{seed}", subject.name);
@@ -210,6 +212,13 @@ impl Report {
         };
         let mut lines = counterexample.headline(*before);
         lines.extend(effort.note());
+        let knobs = if is_timed {
+            format!("{config}{}", node_knobs::listed(&node))
+        } else {
+            lines
+                .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
+            format!("nodes = {}\n{}", counterexample.nodes, node_knobs::listed(&counterexample.node))
+        };
         lines.push(String::new());
         let most = if counterexample.needs_timing() { MOST_TIMED_ROWS } else { MOST_ROWS };
         let (diagram, steps, last) = counterexample.drawn(subject, most);
@@ -230,7 +239,7 @@ impl Report {
             (format!("{name}.replay.jsonl"), counterexample.text(subject)),
             (format!("{name}.rs"), counterexample.rust_test(subject, Some(&again))),
             (format!("{name}.html"), counterexample.film(subject)),
-            (format!("{name}.knobs.txt"), format!("{config}{}", node_knobs::listed(&node))),
+            (format!("{name}.knobs.txt"), knobs),
         ];
         Some(Report { seed, found, lines, files })
     }
@@ -241,8 +250,8 @@ impl Report {
 }
 
 impl Options {
-    /// Whether each seed is run in large moves, too. It is not if the user chose faults, a scenario or knobs, which such a run
-    /// would not follow.
+    /// Whether each seed has its untimed runs, too. It has none if the user chose faults, a scenario or knobs, which they would not
+    /// follow.
     fn has_moves(&self, subject: &Subject) -> bool {
         self.faults == subject.faults && self.overrides.scenario.is_none() && self.overrides.set.is_empty()
     }

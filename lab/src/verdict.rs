@@ -1,12 +1,13 @@
 //! What a run is held to: its invariants, what clients were promised, and liveness after the heal.
-use synod_protocol::{ConfigOf, Node, NodeId, Time, Violation};
+use synod_protocol::{ConfigOf, Node, NodeId, Nodes, Time, Violation, majority};
 use synod_simulator::{
-    CONVERGENCE, ClientCall, Counts, DynObserver, Liveness, Outcome, Repeat, STANDSTILL,
+    CONVERGENCE, ClientCall, Counts, DynObserver, Fault, Liveness, Outcome, Repeat, STANDSTILL, Tolerance,
     untimed::{self, Action, Expected, World, in_fair_weather},
 };
 
 use crate::{
     endless::ENDLESS,
+    load::Words,
     promise::Judged,
     simulated::{Invariants, Simulated, watch},
 };
@@ -171,6 +172,12 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
     if from == to { config.clone() } else { A::resized(config, to) }
 }
 
+/// Whether a cluster of this size can do without the disk of this node.
+pub(crate) fn can_spare_disk(tolerance: &Tolerance, nodes: u32, node: NodeId) -> bool {
+    let needed = tolerance.needed.unwrap_or(majority(nodes as usize) as u32);
+    needed < nodes && !tolerance.spared.contains(&node) && !tolerance.keep_disks.contains(&node)
+}
+
 /// Judges lists of actions without times, for the shrinker.
 pub(crate) struct Judge<A: Simulated> {
     /// The size of the cluster that the settings are for.
@@ -210,6 +217,14 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
 
     fn asks_in_order(&self) -> bool {
         A::ASKS_IN_ORDER
+    }
+
+    /// The rule is that of the timed simulator: one disk at a time, while all other nodes are up and have joined.
+    fn may_wipe(&self, nodes: Nodes<'_, A::Node>, size: u32, node: NodeId) -> bool {
+        let whole = nodes.iter().filter(|(id, other)| *id != node && A::is_whole(other));
+        A::FAULTS.contains(&Fault::Wipe)
+            && whole.count() + 1 == size as usize
+            && can_spare_disk(&A::tolerance_under(&Words::new(), size), size, node)
     }
 
     fn config(&self, nodes: u32) -> ConfigOf<A> {

@@ -34,8 +34,12 @@ mod extract;
 pub use extract::{Extract, RecordedStep};
 
 mod choices;
+mod cluster;
 mod moves;
 pub use moves::{Moves, in_moves, in_repeating_moves};
+
+mod late_replies;
+pub use late_replies::{LostDisks, with_late_replies};
 
 mod fair_weather;
 pub use fair_weather::{Expected, in_fair_weather};

@@ -116,7 +116,7 @@ fn untold<A: Simulated, O: Observer<A::Node>>(
         Action::Retry { client, via, .. } => {
             Untold { text: format!("{} calls {via} again", world.caller(*client)), ..Untold::default() }
         }
-        Action::Drop(_) | Action::Crash { .. } => Untold { text, ..Untold::default() },
+        Action::Drop(_) | Action::Crash { .. } | Action::Wipe { .. } => Untold { text, ..Untold::default() },
     }
 }
 

@@ -35,6 +35,8 @@ pub enum Action<N: Node> {
     },
     /// A client tries its open call again, under the same number.
     Retry { client: ClientId, via: NodeId, arrives: bool },
+    /// A node that is down gets an empty disk.
+    Wipe { node: NodeId },
 }
 
 /// Names something that is on its way, by its link and its kind, and not by its content.
@@ -96,9 +98,10 @@ impl<N: Node> Action<N> {
         };
         let pair = match self {
             Action::Deliver(address) | Action::Drop(address) => [node_of(address.from), node_of(address.to)],
-            Action::Fire { node, .. } | Action::Crash { node, .. } | Action::Boot { node } => {
-                [Some(*node), None]
-            }
+            Action::Fire { node, .. }
+            | Action::Crash { node, .. }
+            | Action::Boot { node }
+            | Action::Wipe { node } => [Some(*node), None],
             Action::Request { via, .. } | Action::Retry { via, .. } => [Some(*via), None],
         };
         pair.into_iter().flatten()
@@ -132,7 +135,10 @@ impl<N: Node> Action<N> {
             Action::Deliver(address) | Action::Drop(address) => {
                 (address.from, address.to) = (place(address.from), place(address.to));
             }
-            Action::Fire { node: id, .. } | Action::Crash { node: id, .. } | Action::Boot { node: id } => {
+            Action::Fire { node: id, .. }
+            | Action::Crash { node: id, .. }
+            | Action::Boot { node: id }
+            | Action::Wipe { node: id } => {
                 *id = node(*id);
             }
             Action::Request { client: who, via, .. } | Action::Retry { client: who, via, .. } => {
@@ -173,6 +179,7 @@ impl<N: Node> fmt::Display for Action<N> {
             Action::Crash { node, lose: 1 } => write!(f, "{node} crashes and loses 1 record"),
             Action::Crash { node, lose } => write!(f, "{node} crashes and loses {lose} records"),
             Action::Boot { node } => write!(f, "{node} is back"),
+            Action::Wipe { node } => write!(f, "{node} gets an empty disk"),
             Action::Request { client, via, request, arrives } => {
                 let lost = if *arrives { "" } else { " (on its way)" };
                 write!(f, "{client} asks {via}: {request:?}{lost}")

@@ -53,7 +53,9 @@ impl<N: Node, O: Observer<N>> World<N, O> {
                 None if has_fired => break,
                 None => {
                     has_fired = true;
-                    let Some((_, node, timer)) = self.due_first(cut_off) else { break };
+                    let Some((_, node, timer)) = self.due_first(&|id| !cut_off.contains(&id), false) else {
+                        break;
+                    };
                     Action::Fire { node, timer }
                 }
             };

@@ -106,6 +106,11 @@ impl<N: Node> Extract<N> {
         self.actions.push(Action::Crash { node: id, lose: 0 });
     }
 
+    fn wiped(&mut self, id: NodeId) {
+        self.written.remove(&id);
+        self.actions.push(Action::Wipe { node: id });
+    }
+
     fn duplicated(&mut self, packet: PacketId, twin: PacketId) {
         let original = self.original.get(&packet).copied().unwrap_or(packet);
         self.original.insert(twin, original);
@@ -131,6 +136,7 @@ impl<N: Node> Observer<N> for Extract<N> {
             (What::Handled { packet, input, .. }, Place::Node(id)) => self.handled(id, *packet, input),
             (What::Crashed { records }, Place::Node(id)) => self.crashed(id, *records),
             (What::Ended { .. }, Place::Node(id)) => self.ended(id),
+            (What::Wiped, Place::Node(id)) => self.wiped(id),
             (What::Duplicated { packet, twin }, _) => self.duplicated(*packet, *twin),
             (What::Called { caller, request, .. }, _) => self.called(*caller, request),
             (What::Returned { packet, caller, answer }, Place::Client(client)) => {

@@ -79,7 +79,7 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
                 let after = self.world.now() - began;
                 return Liveness::Live { core, first_commit_after: after, all_after: after };
             }
-            let due = self.world.due_first(&BTreeSet::new());
+            let due = self.world.due_first(&|_| true, true);
             if self.world.now() > end || (due.is_none() && waiting.is_empty()) {
                 if !waiting.is_empty() {
                     let wanted = u64::from(self.expected.clients);
@@ -94,7 +94,8 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
                 return Liveness::NotJudged;
             }
             match due.filter(|(at, ..)| waiting.is_empty() || *at < next_try) {
-                Some((_, node, timer)) => {
+                Some((at, node, timer)) => {
+                    self.world.wait_until(at);
                     self.act(Action::Fire { node, timer });
                 }
                 None => {

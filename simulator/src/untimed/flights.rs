@@ -114,9 +114,20 @@ impl<N: Node> Flights<N> {
     }
 
     pub(super) fn between(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
-        self.list.between(goes)
+        self.list.since(0, goes)
     }
 
+    /// The ticket of the flight that is added next.
+    pub(super) fn next_ticket(&self) -> u64 {
+        self.list.next_ticket
+    }
+
+    /// The flights from this ticket on that are still on their way, in the order of their sending.
+    pub(super) fn since(&self, ticket: u64) -> Vec<Address> {
+        self.list.since(ticket, &|_| true)
+    }
+
+    /// Picks one of everything that is on its way, by a drawn number.
     pub(super) fn any(&self, draw: u64) -> Option<Address> {
         self.list.any(draw)
     }
@@ -172,11 +183,13 @@ impl List {
         flights.collect()
     }
 
-    fn between(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
-        let links = self.links.iter().filter(|(link, flights)| !flights.is_empty() && goes(*link));
-        let mut all: Vec<_> = links
-            .flat_map(|(link, flights)| flights.iter().map(move |flight| (flight.ticket, *link, flight)))
-            .collect();
+    fn since(&self, ticket: u64, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
+        let mut all = Vec::new();
+        for (link, flights) in self.links.iter().filter(|(link, flights)| !flights.is_empty() && goes(*link))
+        {
+            let newer = flights.iter().rev().take_while(|flight| flight.ticket >= ticket);
+            all.extend(newer.map(|flight| (flight.ticket, *link, flight)));
+        }
         all.sort_unstable_by_key(|(ticket, ..)| *ticket);
         all.into_iter().map(|(_, link, flight)| flight.address(link)).collect()
     }

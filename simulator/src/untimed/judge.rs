@@ -1,7 +1,7 @@
 //! Judges lists of actions, and says whether two violations are the same.
 use std::cell::RefCell;
 
-use synod_protocol::{ClientCall, Node, NodeId, Observer, Violation};
+use synod_protocol::{ClientCall, Node, NodeId, Nodes, Observer, Violation};
 
 use super::world::shortened;
 use super::{Action, World};
@@ -24,6 +24,13 @@ pub trait Judge<N: Node> {
     /// How requests repeat earlier answers, if they do. In a shorter list, answers are other ones, and requests have to follow.
     fn repeats(&self) -> Option<Repeat<N>> {
         None
+    }
+
+    /// Whether the algorithm has to survive that this node loses its disk now. The shrinker leaves out every other [`Action::Wipe`]:
+    /// it would otherwise "find" that a cluster loses data when all its disks go at once.
+    fn may_wipe(&self, nodes: Nodes<'_, N>, size: u32, node: NodeId) -> bool {
+        let _ = (nodes, size, node);
+        false
     }
 
     /// The configuration of a cluster of this size. Smaller ones than the original are tried too.

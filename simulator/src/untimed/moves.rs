@@ -4,12 +4,13 @@
 //! A run that is drawn in single faults rarely gets two leaders that both hear from others, or an answer to a question of an earlier
 //! term: each needs dozens of deliveries in an unlikely order. A move makes many actions at once that belong together, and some
 //! forty moves are a whole run.
-use std::{collections::BTreeSet, mem};
+use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer, Place};
 
+use super::cluster::{Cluster, Recording};
 use super::{Action, World};
-use crate::{Draws, Repeat, Site, repeating};
+use crate::{Draws, Repeat, Site};
 
 /// What moves are drawn from.
 pub struct Moves<'a, N: Node> {
@@ -44,37 +45,32 @@ pub fn in_repeating_moves<N: Node, O: Observer<N>>(
     moves: &Moves<'_, N>,
     repeats: Option<Repeat<N>>,
 ) -> Vec<Action<N>> {
-    let draws = Draws::new(seed, Site::Strike, u64::MAX, 0);
-    let mut director = Director { world, moves, repeats, draws, done: Vec::new() };
+    let mut recording = Recording::new(world, moves, repeats, None);
+    run(&mut recording, seed);
+    recording.into_actions()
+}
+
+fn run(cluster: &mut dyn Cluster, seed: u64) {
+    let mut director = Director { cluster, draws: Draws::new(seed, Site::Strike, u64::MAX, 0) };
     for _ in 0..MOVES {
-        if director.world.violation().is_some() {
+        if director.cluster.has_failed() {
             break;
         }
         director.make_move();
     }
-    director.done
 }
 
-struct Director<'a, N: Node, O> {
-    world: &'a mut World<N, O>,
-    moves: &'a Moves<'a, N>,
-    repeats: Option<Repeat<N>>,
+struct Director<'a> {
+    cluster: &'a mut dyn Cluster,
     draws: Draws,
-    done: Vec<Action<N>>,
 }
 
-impl<N: Node, O: Observer<N>> Director<'_, N, O> {
-    fn act(&mut self, action: Action<N>) {
-        if self.world.act(&action) {
-            self.done.push(action);
-        }
-    }
-
+impl Director<'_> {
     fn make_move(&mut self) {
-        let favourites = self.favourites();
+        let favourites = self.cluster.favourites();
         // Without a leader, most moves would lead to nothing.
         let draw = if favourites.is_empty() { self.draws.below(65) } else { self.draws.below(100) };
-        let all = self.world.ids();
+        let all = self.cluster.ids();
         let asked = if self.draws.chance(0.8) && !favourites.is_empty() { &favourites } else { &all };
         let about = if draw < 40 { &all } else { asked };
         let Some(node) = self.draws.pick(about).copied() else { return };
@@ -87,28 +83,22 @@ impl<N: Node, O: Observer<N>> Director<'_, N, O> {
             30..35 => self.deliver_any(),
             35..40 => self.crash_or_boot(),
             40..55 => {
-                let timers = self.world.armed_at(node);
-                if let Some(timer) = self.draws.pick(&timers).copied() {
-                    self.act(Action::Fire { node, timer });
-                }
+                let picked = self.draws.pick(&self.cluster.timers(node)).copied();
+                self.cluster.fire(node, &|timer| Some(timer) == picked);
                 self.perhaps_deliver(0.7, &group);
             }
             55..95 => {
-                self.ask(node);
+                let client = self.cluster.any_client(&mut self.draws);
+                self.cluster.ask(client, node, &mut self.draws);
                 self.perhaps_deliver(0.6, &group);
             }
             _ => self.deliver_any(),
         }
     }
 
-    fn favourites(&self) -> Vec<NodeId> {
-        let nodes = self.world.nodes().iter();
-        nodes.filter(|(_, node)| (self.moves.is_favourite)(node)).map(|(id, _)| id).collect()
-    }
-
     /// This node and those that it hears during the move: all, a majority, or any number.
     fn group(&mut self, first: NodeId) -> Vec<NodeId> {
-        let mut others = self.world.ids();
+        let mut others = self.cluster.ids();
         others.retain(|id| *id != first);
         self.draws.shuffle(&mut others);
         let size = match self.draws.below(10) {
@@ -125,35 +115,15 @@ impl<N: Node, O: Observer<N>> Director<'_, N, O> {
     /// before: they no longer hold to a leader, say.
     fn time_passes(&mut self, group: &[NodeId]) {
         let Some((first, others)) = group.split_first() else { return };
-        let timers: Vec<_> = others.iter().flat_map(|node| self.world.armed_at(*node)).collect();
+        let timers: Vec<_> = others.iter().flat_map(|node| self.cluster.timers(*node)).collect();
         let missed =
-            if self.draws.chance(0.5) { self.draws.pick(&timers).map(mem::discriminant) } else { None };
+            if self.draws.chance(0.5) { self.draws.pick(&timers).map(|timer| timer.kind) } else { None };
         for node in others {
-            self.fire(*node, &|timer| Some(mem::discriminant(timer)) == missed);
+            self.cluster.fire(*node, &|timer| Some(timer.kind) == missed);
         }
         for _ in 0..1 + self.draws.below(2) {
-            self.fire(*first, &|_| true);
+            self.cluster.fire(*first, &|_| true);
         }
-    }
-
-    /// Fires those of the timers that a node has armed now, in the order in which they may fire.
-    fn fire(&mut self, node: NodeId, fires: &dyn Fn(&N::Timer) -> bool) {
-        for timer in self.world.armed_at(node).into_iter().filter(fires) {
-            self.act(Action::Fire { node, timer });
-        }
-    }
-
-    fn ask(&mut self, via: NodeId) {
-        let client = ClientId(self.draws.below(self.moves.clients.into()) as u32 + 1);
-        if self.draws.chance(0.15) {
-            return self.act(Action::Retry { client, via, arrives: true });
-        }
-        let (caller, nth) = self.world.next_call(client);
-        let mut request = (self.moves.request)(caller, nth, &mut self.draws);
-        if let Some(repeat) = self.repeats {
-            request = repeating(repeat, request, caller, self.world.calls(), &mut self.draws);
-        }
-        self.act(Action::Request { client, via, request, arrives: true });
     }
 
     fn perhaps_deliver(&mut self, probability: f64, group: &[NodeId]) {
@@ -166,35 +136,35 @@ impl<N: Node, O: Observer<N>> Director<'_, N, O> {
     fn deliver_among(&mut self, group: &[NodeId]) {
         let is_in = |place| !matches!(place, Place::Node(id) if !group.contains(&id));
         for _ in 0..MOST_ROUNDS {
-            let round = self.world.on_their_way(&|(from, to)| is_in(from) && is_in(to));
+            let round = self.cluster.on_their_way(&|(from, to)| is_in(from) && is_in(to));
             if round.is_empty() {
                 break;
             }
-            round.into_iter().for_each(|address| self.act(Action::Deliver(address)));
+            round.into_iter().for_each(|address| self.cluster.deliver(address));
         }
     }
 
     /// Something that is on its way arrives, however old it is, and in one of four cases a copy of it stays.
     fn deliver_any(&mut self) {
         let draw = self.draws.bits();
-        if let Some(mut address) = self.world.any_on_its_way(draw) {
+        if let Some(mut address) = self.cluster.any_on_its_way(draw) {
             address.again = self.draws.chance(0.25);
-            self.act(Action::Deliver(address));
+            self.cluster.deliver(address);
         }
     }
 
     fn crash_or_boot(&mut self) {
-        let mut nodes = self.world.ids();
-        nodes.retain(|id| !self.moves.spared.contains(id));
-        let down: Vec<_> = nodes.iter().copied().filter(|id| self.world.nodes().get(*id).is_none()).collect();
+        let mut nodes = self.cluster.ids();
+        nodes.retain(|id| !self.cluster.is_spared(*id));
+        let down: Vec<_> = nodes.iter().copied().filter(|id| !self.cluster.is_up(*id)).collect();
         if let Some(node) = self.draws.pick(&down).copied() {
-            return self.act(Action::Boot { node });
+            return self.cluster.boot(node);
         }
         let lose = self.draws.below(4);
         if let Some(node) = self.draws.pick(&nodes).copied() {
-            self.act(Action::Crash { node, lose });
+            self.cluster.crash(node, lose);
             if self.draws.chance(0.5) {
-                self.act(Action::Boot { node });
+                self.cluster.boot(node);
             }
         }
     }

@@ -114,6 +114,10 @@ impl<N: Node, J: Judge<N>> Runner for Judged<'_, N, J> {
         let mut used = Vec::new();
         for place in places {
             let action = self.symbols.resolved(&actions[place as usize], world.calls());
+            let action = action.filter(|action| match action {
+                Action::Wipe { node } => self.judge.may_wipe(world.nodes(), nodes, *node),
+                _ => true,
+            });
             if action.is_some_and(|action| world.act(&action)) {
                 used.push(place);
             }

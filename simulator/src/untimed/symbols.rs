@@ -131,6 +131,7 @@ fn translated<N: Node, M: Node>(
         Action::Fire { node, timer } => Action::Fire { node: *node, timer: new_timer(timer) },
         Action::Crash { node, lose } => Action::Crash { node: *node, lose: *lose },
         Action::Boot { node } => Action::Boot { node: *node },
+        Action::Wipe { node } => Action::Wipe { node: *node },
         Action::Request { client, via, request, arrives } => {
             Action::Request { client: *client, via: *via, request: new_request(request), arrives: *arrives }
         }

@@ -1,20 +1,17 @@
 //! A cluster that carries out a list of actions.
-use std::{
-    borrow::Cow,
-    collections::{BTreeSet, VecDeque},
-    time::Duration,
-};
+use std::{collections::VecDeque, time::Duration};
 
 use synod_protocol::{
-    Answer, ClientCall, ClientId, Durable, Effect, Effects, Input, Loss, Message, Node, NodeId, Nodes,
-    Observer, PacketId, Place, Step, Time, Violation, What,
+    Answer, ClientCall, ClientId, Effects, Input, Node, NodeId, Nodes, Observer, PacketId, Place, Step, Time,
+    Violation, What,
 };
 
-use super::flights::{Content, Flight, Flights, Link, digest};
+use super::flights::{Content, Flight, Flights, Link};
 use super::{Action, Address};
-use crate::assertion::{inside_node, install_hook};
+use crate::assertion::install_hook;
 use crate::sorted_map::SortedMap;
 
+mod nodes;
 mod clients;
 
 /// A cluster without time. It keeps the whole contract, and emits the same steps as the simulator, so that the same observers can
@@ -51,8 +48,17 @@ struct Station<N: Node> {
     unsynced: VecDeque<N::Record>,
     /// Outputs that wait for records, oldest first.
     waiting: VecDeque<Waiting>,
-    /// Armed timers, and when each may fire at the earliest.
-    timers: SortedMap<N::Timer, Time>,
+    timers: SortedMap<N::Timer, Armed>,
+    /// How often the disk was replaced.
+    wipes: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Armed {
+    /// The start of the timer's range. A list of actions fires it then.
+    earliest: Time,
+    /// A moment that is drawn from the range, for the fault-free end of a run: an algorithm may rely on this jitter.
+    drawn: Time,
 }
 
 #[derive(Clone, Copy)]
@@ -73,6 +79,17 @@ struct Client {
 }
 
 impl<N: Node> Station<N> {
+    fn empty(wipes: u64) -> Self {
+        Station {
+            durable: N::Durable::default(),
+            synced: 0,
+            unsynced: VecDeque::new(),
+            waiting: VecDeque::new(),
+            timers: SortedMap::default(),
+            wipes,
+        }
+    }
+
     fn written(&self) -> u64 {
         self.synced + self.unsynced.len() as u64
     }
@@ -84,13 +101,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let (mut down, mut stations) = (Vec::new(), Vec::new());
         for _ in 0..nodes {
             down.push(None);
-            stations.push(Station {
-                durable: N::Durable::default(),
-                synced: 0,
-                unsynced: VecDeque::new(),
-                waiting: VecDeque::new(),
-                timers: SortedMap::default(),
-            });
+            stations.push(Station::empty(0));
         }
         let mut world = World {
             config,
@@ -123,13 +134,14 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             Action::Drop(address) => self.lose(address),
             Action::Fire { node, timer } => {
                 let Some(timer) = self.armed(*node, timer) else { return false };
-                if let Some(earliest) = self.stations[place(*node)].timers.remove(&timer) {
+                if let Some(Armed { earliest, .. }) = self.stations[place(*node)].timers.remove(&timer) {
                     self.now = self.now.max(earliest);
                     self.handle(*node, None, &Input::Timer(timer));
                 }
             }
             Action::Crash { node, lose } => self.crash(*node, *lose),
             Action::Boot { node } => self.boot(*node),
+            Action::Wipe { node } => self.wipe(*node),
             Action::Request { client, via, request, arrives } => {
                 self.call(*client, *via, request, *arrives);
             }
@@ -150,7 +162,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             Action::Drop(address) => self.flights.find(address).is_some(),
             Action::Fire { node, timer } => is_up(*node) && self.armed(*node, timer).is_some(),
             Action::Crash { node, .. } => is_up(*node),
-            Action::Boot { node } => is_here(*node) && !is_up(*node),
+            Action::Boot { node } | Action::Wipe { node } => is_here(*node) && !is_up(*node),
             Action::Request { via, .. } => is_here(*via),
             Action::Retry { client, via, .. } => {
                 is_here(*via) && self.clients.get(client).is_some_and(|client| client.open.is_some())
@@ -212,19 +224,23 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub(super) fn armed_at(&self, node: NodeId) -> Vec<N::Timer> {
         let timers = self.stations[place(node)].timers.as_slice();
         // Sorting is a lot of code, and this way it is the same for all algorithms.
-        let mut order: Vec<_> = timers.iter().map(|(_, earliest)| *earliest).zip(0..timers.len()).collect();
+        let mut order: Vec<_> = timers.iter().map(|(_, armed)| armed.earliest).zip(0..timers.len()).collect();
         order.sort_unstable();
         order.into_iter().map(|(_, place)| timers[place].0).collect()
     }
 
-    /// The timer that may fire first, of those nodes that are not left out, and when it may.
-    pub(super) fn due_first(&self, left_out: &BTreeSet<NodeId>) -> Option<(Time, NodeId, N::Timer)> {
+    /// The timer that is due first among the nodes that count, and when. Without jitter, a timer is due at the start of its range.
+    pub(super) fn due_first(
+        &self,
+        counts: &dyn Fn(NodeId) -> bool,
+        with_jitter: bool,
+    ) -> Option<(Time, NodeId, N::Timer)> {
         let mut first: Option<(Time, NodeId, N::Timer)> = None;
         for (id, station) in self.ids().into_iter().zip(&self.stations) {
-            for (timer, earliest) in station.timers.as_slice() {
-                let is_first = first.is_none_or(|(other, ..)| *earliest < other);
-                if is_first && !left_out.contains(&id) {
-                    first = Some((*earliest, id, *timer));
+            for (timer, armed) in station.timers.as_slice() {
+                let due = if with_jitter { armed.drawn } else { armed.earliest };
+                if first.is_none_or(|(other, ..)| due < other) && counts(id) {
+                    first = Some((due, id, *timer));
                 }
             }
         }
@@ -252,9 +268,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         self.flights.between(goes)
     }
 
-    /// Picks one of everything that is on its way, by a drawn number.
-    pub(super) fn any_on_its_way(&self, draw: u64) -> Option<Address> {
-        self.flights.any(draw)
+    pub(super) fn flights(&self) -> &Flights<N> {
+        &self.flights
     }
 
     pub fn violation(&self) -> Option<&Violation> {
@@ -304,201 +319,6 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     fn new_packet(&mut self) -> PacketId {
         self.next_packet += 1;
         PacketId(self.next_packet - 1)
-    }
-}
-
-/// Nodes.
-impl<N: Node, O: Observer<N>> World<N, O> {
-    /// Takes what the address names from the network. If it still waits at its node, it leaves first.
-    fn take(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
-        let Flight { ticket, packet, .. } = self.flights.find(address)?;
-        let ticket = *ticket;
-        if let (None, Place::Node(sender)) = (packet, address.from) {
-            self.let_out(sender, |waiting| waiting.ticket <= ticket);
-        }
-        self.flights.take((address.from, address.to), ticket)
-    }
-
-    fn lose(&mut self, address: &Address) {
-        if let Some(packet) = self.take(address).and_then(|(flight, _)| flight.packet) {
-            self.emit(Place::Network, What::Dropped { packet, why: Loss::Lost });
-        }
-    }
-
-    fn deliver(&mut self, address: &Address) {
-        let link = (address.from, address.to);
-        let Some((flight, content)) = self.take(address) else { return };
-        let Some(packet) = flight.packet else { return };
-        if address.again {
-            let twin = self.new_packet();
-            self.emit(Place::Network, What::Duplicated { packet, twin });
-            if flight.is_early {
-                self.flights.add_early(link, flight.kind, twin, content.clone());
-            } else {
-                self.flights.add(link, flight.kind, flight.digest, Some(twin), content.clone());
-            }
-        }
-        match (address.to, content) {
-            (Place::Node(to), Content::Input(input)) => {
-                self.reached(&input);
-                self.handle(to, Some(packet), &input);
-            }
-            (Place::Client(name), Content::Answer(caller, Answer::Done(response))) => {
-                self.returned(name, packet, caller, response);
-            }
-            _ => {}
-        }
-    }
-
-    fn handle(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
-        let Some(node) = &mut self.nodes[place(id)] else { return };
-        let (effects, clock) = (&mut self.effects, self.now);
-        let view = inside_node(|| {
-            effects.step(clock, node, input);
-            node.view()
-        });
-        let view = match view {
-            Ok(view) => view,
-            Err(assertion) => return self.assertion_failed(id, &format!("handed {input:?}"), &assertion),
-        };
-        let mut effects = std::mem::take(&mut self.effects);
-        let list = effects.as_slice().into();
-        let what = What::Handled { clock, packet, input: Cow::Borrowed(input), effects: list, view };
-        let cause = self.emit(Place::Node(id), what);
-        self.carry_out(id, cause, &mut effects);
-        self.effects = effects;
-    }
-
-    fn boot(&mut self, id: NodeId) {
-        let station = &self.stations[place(id)];
-        let (records, durable) = (station.synced, station.durable.clone());
-        let (effects, config, clock) = (&mut self.effects, &self.config, self.now);
-        let booted = inside_node(|| {
-            let node = effects.boot(clock, id, config, durable.clone());
-            let view = node.view();
-            (node, view)
-        });
-        let (node, view) = match booted {
-            Ok(booted) => booted,
-            Err(assertion) => return self.assertion_failed(id, "booting", &assertion),
-        };
-        self.nodes[place(id)] = Some(node);
-        let mut effects = std::mem::take(&mut self.effects);
-        let list = effects.as_slice().into();
-        let what = What::Booted { clock, records, effects: list, view, durable: Some(&durable) };
-        let cause = self.emit(Place::Node(id), what);
-        self.carry_out(id, cause, &mut effects);
-        self.effects = effects;
-    }
-
-    fn assertion_failed(&mut self, id: NodeId, doing: &str, assertion: &str) {
-        let doing = shortened(doing);
-        let story = format!("{id} at {}, {doing}: {assertion}", self.now);
-        self.violation.get_or_insert(Violation::new("An assertion of the node", story));
-    }
-
-    fn carry_out(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {
-        let (effects, is_early) = effects.drain_with_early();
-        for (effect, number) in effects.zip(0..) {
-            let station = &mut self.stations[place(id)];
-            match effect {
-                Effect::Send(to, message) => {
-                    let kind = message.kind();
-                    let (to, content) = (Place::Node(to), Content::Input(Input::Message(id, message)));
-                    if is_early(number) {
-                        let packet = self.new_packet();
-                        self.flights.add_early((Place::Node(id), to), kind, packet, content);
-                        self.emit(Place::Node(id), What::Sent { packet, to, cause, effect: number });
-                    } else {
-                        self.output(id, cause, number, to, kind, content);
-                    }
-                }
-                Effect::Reply(caller, answer) => {
-                    // A node that is a client of other nodes has no name in the list.
-                    let name = self.names.get(&caller.client).copied().unwrap_or(caller.client);
-                    let content = Content::Answer(caller, answer);
-                    self.output(id, cause, number, Place::Client(name), Address::ANSWER, content);
-                }
-                Effect::Persist(record) => station.unsynced.push_back(record),
-                Effect::SetTimer(timer, after) => {
-                    station.timers.insert(timer, self.now.after(after.start));
-                }
-                Effect::CancelTimer(timer) => {
-                    station.timers.remove(&timer);
-                }
-                Effect::Event(_) => {}
-            }
-        }
-        // Outputs that wait for no record leave now.
-        let synced = self.stations[place(id)].synced;
-        self.let_out(id, |waiting| waiting.after_records <= synced);
-    }
-
-    fn output(
-        &mut self,
-        id: NodeId,
-        cause: u64,
-        effect: u32,
-        to: Place,
-        kind: &'static str,
-        content: Content<N>,
-    ) {
-        let link = (Place::Node(id), to);
-        let ticket = self.flights.add(link, kind, digest(&content), None, content);
-        let station = &mut self.stations[place(id)];
-        let after_records = station.written();
-        station.waiting.push_back(Waiting { link, ticket, after_records, cause, effect });
-    }
-
-    /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
-    /// keep their order, so that one can only leave after those before it.
-    fn let_out(&mut self, id: NodeId, leaves: impl Fn(&Waiting) -> bool) {
-        while let Some(output) = self.stations[place(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
-            self.sync(id, output.after_records);
-            let packet = self.new_packet();
-            let Waiting { link, ticket, cause, effect, .. } = output;
-            if let Some(flight) = self.flights.get_mut(link, ticket) {
-                flight.packet = Some(packet);
-                let flight = *flight;
-                // The client may have another name in the list.
-                let to = match self.flights.content(&flight) {
-                    Some(Content::Answer(caller, _)) => Place::Client(caller.client),
-                    _ => link.1,
-                };
-                self.emit(Place::Node(id), What::Sent { packet, to, cause, effect });
-            }
-        }
-    }
-
-    /// Makes the first `records` records durable.
-    fn sync(&mut self, id: NodeId, records: u64) {
-        let station = &mut self.stations[place(id)];
-        if records <= station.synced {
-            return;
-        }
-        let count = (records - station.synced) as usize;
-        for record in station.unsynced.drain(..count) {
-            station.durable.apply(&record);
-        }
-        station.synced = records;
-        self.emit(Place::Node(id), What::Synced { records });
-    }
-
-    /// Crashes a node. All outputs leave that wait for no lost record, because one that is never delivered is as good as lost. So
-    /// the number of lost records is enough to say what the crash keeps of records and of outputs (rule 2).
-    fn crash(&mut self, id: NodeId, lose: u64) {
-        let station = &self.stations[place(id)];
-        let records = station.written() - lose.min(station.unsynced.len() as u64);
-        self.let_out(id, |waiting| waiting.after_records <= records);
-        self.sync(id, records);
-        let station = &mut self.stations[place(id)];
-        station.unsynced.clear();
-        station.timers.clear();
-        for Waiting { link, ticket, .. } in std::mem::take(&mut station.waiting) {
-            self.flights.take(link, ticket);
-        }
-        self.nodes[place(id)] = None;
-        self.emit(Place::Node(id), What::Crashed { records });
     }
 }
 

@@ -1,9 +1,10 @@
 //! After a run without times, the cluster goes on in fair weather, and every client must be answered.
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, ops::Range, time::Duration};
 
-use synod_protocol::contract::Checker;
+use serde::{Deserialize, Serialize};
+use synod_protocol::{Caller, Effects, Message, Never, Node, NodeId, contract::Checker};
 use synod_simulator::{
-    CONVERGENCE, Disagreement, Liveness,
+    CONVERGENCE, Disagreement, Draws, Liveness,
     untimed::{Expected, Moves, World, in_fair_weather, in_moves},
 };
 
@@ -48,4 +49,63 @@ fn what_never_comes_is_missed() {
     assert!(matches!(owing, Liveness::Unsettled { .. }), "{owing:?}");
     let (_, violated) = after_moves(1, None, |_| None, Some(|_| Some("they differ".into())));
     assert_eq!(violated.as_deref(), Some(CONVERGENCE));
+}
+
+/// A node serves once it has ticked twice without hearing a tick of another. Nodes that tick in step never do.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Ticker {
+    other: NodeId,
+    ticks: u32,
+    serves: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Tick;
+
+impl Message for Tick {
+    fn kind(&self) -> &'static str {
+        "Tick"
+    }
+}
+
+const A_TICK: Range<Duration> = Duration::from_millis(150)..Duration::from_millis(300);
+
+impl Node for Ticker {
+    type Config = ();
+    type Message = Tick;
+    type Timer = ();
+    type Request = ();
+    type Response = ();
+    type Event = Never;
+    type Record = Never;
+    type Durable = ();
+    type View = ();
+
+    fn boot(id: NodeId, (): &(), (): (), out: &mut Effects<Self>) -> Self {
+        out.set_timer((), A_TICK);
+        Ticker { other: NodeId(3 - id.0), ticks: 0, serves: false }
+    }
+    fn on_timer(&mut self, (): (), out: &mut Effects<Self>) {
+        self.ticks += 1;
+        self.serves |= self.ticks == 2;
+        out.send(self.other, Tick);
+        out.set_timer((), A_TICK);
+    }
+    fn on_message(&mut self, _: NodeId, _: &Tick, _: &mut Effects<Self>) {
+        self.ticks = 0;
+    }
+    fn on_request(&mut self, from: Caller, (): &(), out: &mut Effects<Self>) {
+        if self.serves {
+            out.reply(from, ());
+        }
+    }
+    fn view(&self) {}
+}
+
+#[test]
+fn an_algorithm_may_rely_on_the_jitter_of_its_timers() {
+    let (request, within) = (&|_, _, _: &mut Draws| (), Duration::from_secs(20));
+    let expected = Expected { clients: 1, request, unsettled: |_| None, disagreement: None, within };
+    let (liveness, _) = in_fair_weather(&mut World::<Ticker, _>::new(2, (), ()), &expected);
+    assert!(matches!(liveness, Liveness::Live { .. }), "{liveness:?}");
 }

@@ -8,6 +8,7 @@ use synod_protocol::{
     Answer, Caller, ClientId, Durable, Effects, Message, Never, Node, NodeId, Nodes, Observer, Place,
     Recording, Stable, Step, Time, Violation, What, majority,
 };
+use synod_simulator::untimed::{self, Extract, LostDisks, Moves, World, with_late_replies};
 use synod_simulator::{Action, Config, Draws, Fault, Outcome, Scenario, Simulation, Who};
 
 use crate::toys::{new_values, short};
@@ -284,4 +285,36 @@ fn disks_are_taken_only_where_nodes_may_join() {
         wipes += outcome.counts.wipes;
     }
     assert!(wipes > 2, "{wipes}");
+}
+
+fn wipes(actions: &[untimed::Action<Mirror>]) -> usize {
+    actions.iter().filter(|action| matches!(action, untimed::Action::Wipe { .. })).count()
+}
+
+#[test]
+fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
+    let rules = Rules { nodes: 5, joins: true };
+    let moves =
+        Moves { clients: 3, spared: &BTreeSet::new(), request: &new_values, is_favourite: &|_| false };
+    let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
+    let mut with_several = 0;
+    for seed in 0..80 {
+        let mut world = World::new(5, rules, Checker::new(rules));
+        let actions = with_late_replies(&mut world, seed, &moves, None, Some(&lost_disks));
+        assert_eq!(world.violation(), None, "seed {seed}");
+        with_several += u32::from(wipes(&actions) > 1);
+    }
+    assert!(with_several > 5, "{with_several}");
+}
+
+#[test]
+fn the_list_of_actions_of_a_run_has_its_lost_disks() {
+    let (config, mut extract) = (config(0), Extract::default());
+    let rules = Rules { nodes: config.nodes, joins: true };
+    let lost = run(config, true, Mirror::has_joined, &mut extract).counts.wipes;
+    let mut world = World::new(rules.nodes, rules, Checker::new(rules));
+    let mut actions = extract.into_actions();
+    actions.retain(|action| world.act(action));
+    assert!(lost > 0);
+    assert_eq!((wipes(&actions) as u64, world.violation()), (lost, None));
 }

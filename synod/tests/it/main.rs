@@ -18,6 +18,7 @@ mod diagrams;
 mod endless;
 mod explored;
 mod kept;
+mod late;
 mod lock;
 mod repeated;
 mod small_scope;

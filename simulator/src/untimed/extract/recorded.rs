@@ -48,6 +48,7 @@ impl<N: Node> Extract<N> {
             }
             (Recorded::Crashed { records }, Place::Node(id)) => self.crashed(id, records),
             (Recorded::Ended(_), Place::Node(id)) => self.ended(id),
+            (Recorded::Wiped, Place::Node(id)) => self.wiped(id),
             (Recorded::Duplicated { packet, twin }, _) => self.duplicated(packet, twin),
             (Recorded::Called { caller, request }, _) => self.called(caller, &request),
             (Recorded::Returned { packet, caller, answer }, Place::Client(client)) => {

@@ -1,0 +1,185 @@
+//! A world as the schedules of `moves.rs` and `late_replies.rs` see it. They know no type of an algorithm, so they are compiled only once.
+use std::mem;
+
+use synod_protocol::{ClientId, Node, NodeId, Observer};
+
+use super::flights::{Link, digest};
+use super::{Action, Address, LostDisks, Moves, World};
+use crate::{Draws, Repeat, repeating};
+
+/// An armed timer of some node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Timer {
+    /// Its place in the order in which the node's timers may fire.
+    pub(super) place: usize,
+    /// Timers of the same variant have the same number.
+    pub(super) kind: u64,
+}
+
+/// An action that cannot happen is skipped.
+pub(super) trait Cluster {
+    fn ids(&self) -> Vec<NodeId>;
+    fn favourites(&self) -> Vec<NodeId>;
+    fn any_client(&self, draws: &mut Draws) -> ClientId;
+    fn is_up(&self, node: NodeId) -> bool;
+    fn is_spared(&self, node: NodeId) -> bool;
+    fn has_joined(&self, node: NodeId) -> bool;
+    fn may_wipe(&self, node: NodeId) -> bool;
+    fn has_failed(&self) -> bool;
+    fn timers(&self, node: NodeId) -> Vec<Timer>;
+    fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address>;
+    fn any_on_its_way(&self, draw: u64) -> Option<Address>;
+    /// Returns what was sent since the last call of this method, without the copies that deliveries left behind.
+    fn newly_sent(&mut self) -> Vec<Address>;
+
+    fn deliver(&mut self, address: Address);
+    /// Fires the chosen ones of the timers that are armed now, in the order in which they may fire.
+    fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool);
+    /// Fires the timer that is due first in the group.
+    fn fire_next(&mut self, group: &[NodeId]);
+    /// Lets the client make a new call at this node, or retry its open one.
+    fn ask(&mut self, client: ClientId, via: NodeId, draws: &mut Draws);
+    fn crash(&mut self, node: NodeId, lose: u64);
+    fn wipe(&mut self, node: NodeId);
+    fn boot(&mut self, node: NodeId);
+}
+
+/// Carries actions out in a world, and keeps those that happened.
+pub(super) struct Recording<'a, N: Node, O> {
+    world: &'a mut World<N, O>,
+    moves: &'a Moves<'a, N>,
+    repeats: Option<Repeat<N>>,
+    lost_disks: Option<&'a LostDisks<'a, N>>,
+    /// The first ticket that `newly_sent` has not returned.
+    unseen: u64,
+    done: Vec<Action<N>>,
+}
+
+impl<'a, N: Node, O: Observer<N>> Recording<'a, N, O> {
+    pub(super) fn new(
+        world: &'a mut World<N, O>,
+        moves: &'a Moves<'a, N>,
+        repeats: Option<Repeat<N>>,
+        lost_disks: Option<&'a LostDisks<'a, N>>,
+    ) -> Self {
+        Recording { world, moves, repeats, lost_disks, unseen: 0, done: Vec::new() }
+    }
+
+    pub(super) fn into_actions(self) -> Vec<Action<N>> {
+        self.done
+    }
+
+    fn act(&mut self, action: Action<N>) -> bool {
+        let happens = self.world.act(&action);
+        if happens {
+            self.done.push(action);
+        }
+        happens
+    }
+}
+
+fn described<T>(place: usize, timer: &T) -> Timer {
+    Timer { place, kind: digest(&mem::discriminant(timer)) }
+}
+
+impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
+    fn ids(&self) -> Vec<NodeId> {
+        self.world.ids()
+    }
+
+    fn favourites(&self) -> Vec<NodeId> {
+        let nodes = self.world.nodes().iter();
+        nodes.filter(|(_, node)| (self.moves.is_favourite)(node)).map(|(id, _)| id).collect()
+    }
+
+    fn any_client(&self, draws: &mut Draws) -> ClientId {
+        ClientId(draws.below(self.moves.clients.into()) as u32 + 1)
+    }
+
+    fn is_up(&self, node: NodeId) -> bool {
+        self.world.nodes().get(node).is_some()
+    }
+
+    fn is_spared(&self, node: NodeId) -> bool {
+        self.moves.spared.contains(&node)
+    }
+
+    fn has_joined(&self, node: NodeId) -> bool {
+        self.world
+            .nodes()
+            .get(node)
+            .is_some_and(|node| self.lost_disks.is_none_or(|it| (it.has_joined)(node)))
+    }
+
+    fn may_wipe(&self, node: NodeId) -> bool {
+        self.lost_disks.is_some_and(|it| (it.may_wipe)(self.world.nodes(), node))
+    }
+
+    fn has_failed(&self) -> bool {
+        self.world.violation().is_some()
+    }
+
+    fn timers(&self, node: NodeId) -> Vec<Timer> {
+        self.world.armed_at(node).iter().enumerate().map(|(place, timer)| described(place, timer)).collect()
+    }
+
+    fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
+        self.world.on_their_way(goes)
+    }
+
+    fn any_on_its_way(&self, draw: u64) -> Option<Address> {
+        self.world.flights().any(draw)
+    }
+
+    fn newly_sent(&mut self) -> Vec<Address> {
+        let flights = self.world.flights();
+        flights.since(mem::replace(&mut self.unseen, flights.next_ticket()))
+    }
+
+    fn deliver(&mut self, address: Address) {
+        // The copy gets the first ticket of the step.
+        let skips = address.again && self.unseen == self.world.flights().next_ticket();
+        if self.act(Action::Deliver(address)) && skips {
+            self.unseen += 1;
+        }
+    }
+
+    fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
+        for (place, timer) in self.world.armed_at(node).into_iter().enumerate() {
+            if chosen(described(place, &timer)) {
+                self.act(Action::Fire { node, timer });
+            }
+        }
+    }
+
+    fn fire_next(&mut self, group: &[NodeId]) {
+        if let Some((_, node, timer)) = self.world.due_first(&|id| group.contains(&id), true) {
+            self.act(Action::Fire { node, timer });
+        }
+    }
+
+    fn ask(&mut self, client: ClientId, via: NodeId, draws: &mut Draws) {
+        if draws.chance(0.15) {
+            self.act(Action::Retry { client, via, arrives: true });
+            return;
+        }
+        let (caller, nth) = self.world.next_call(client);
+        let mut request = (self.moves.request)(caller, nth, draws);
+        if let Some(repeat) = self.repeats {
+            request = repeating(repeat, request, caller, self.world.calls(), draws);
+        }
+        self.act(Action::Request { client, via, request, arrives: true });
+    }
+
+    fn crash(&mut self, node: NodeId, lose: u64) {
+        self.act(Action::Crash { node, lose });
+    }
+
+    fn wipe(&mut self, node: NodeId) {
+        self.act(Action::Wipe { node });
+    }
+
+    fn boot(&mut self, node: NodeId) {
+        self.act(Action::Boot { node });
+    }
+}

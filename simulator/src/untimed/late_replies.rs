@@ -1,0 +1,373 @@
+//! Runs in which the reply to an old request arrives just when its receiver waits for a reply of that kind again.
+//!
+//! A node that counts such a reply for its new request is wrong, and random delays hardly ever show it: the reply has to outlast
+//! restarts, lost disks or elections, and then arrive within one round trip. So a run has one to three *episodes*, each about one node, the
+//! asker:
+//!
+//! 1. **Ask.** A timer or a client makes the asker send something. One round of its messages reaches only some nodes. Copies of these
+//!    requests, and the replies to them, are *held*. Everything else of that round is lost.
+//! 2. **Forget.** The asker and those who replied restart, or lose their disks one after the other. The others go on, perhaps without
+//!    the asker: they elect, serve clients, and get the held requests once more, which makes more held replies.
+//! 3. **Ask again.** The asker gets the same kind of call, and the same timers fire. It then hears so few nodes that it has a quorum only with the held replies,
+//!    and the rest of the cluster carries on without it. Clients call both sides.
+//!
+//! Nothing here knows what a message means. A reply is whatever reaches the asker because of a request. A copy of it is delivered
+//! whenever the asker sends a request of the same [kind](synod_protocol::Message::kind) again, in this episode or a later one.
+use std::{borrow::Cow, mem};
+
+use synod_protocol::{ClientId, Node, NodeId, Nodes, Observer, Place, majority};
+
+use super::cluster::{Cluster, Recording};
+use super::{Action, Address, Moves, World};
+use crate::{Draws, Repeat, Site};
+
+/// Says when a node may lose its disk.
+pub struct LostDisks<'a, N: Node> {
+    /// Whether the algorithm has to survive that this node loses its disk now.
+    pub may_wipe: &'a dyn Fn(Nodes<'_, N>, NodeId) -> bool,
+    /// Whether a node with a new disk has joined the cluster again.
+    pub has_joined: fn(&N) -> bool,
+}
+
+/// Draws a run with late replies, up to its first violation, and returns the actions that happened.
+pub fn with_late_replies<N: Node, O: Observer<N>>(
+    world: &mut World<N, O>,
+    seed: u64,
+    moves: &Moves<'_, N>,
+    repeats: Option<Repeat<N>>,
+    lost_disks: Option<&LostDisks<'_, N>>,
+) -> Vec<Action<N>> {
+    let mut recording = Recording::new(world, moves, repeats, lost_disks);
+    run(&mut recording, seed);
+    recording.into_actions()
+}
+
+/// A group that talks without end is interrupted after so many one-way trips.
+const MOST_HOPS: u32 = 24;
+
+/// The oldest held replies are forgotten when there are more.
+const MOST_HELD: usize = 24;
+
+fn run(cluster: &mut dyn Cluster, seed: u64) {
+    let (all, mut draws) = (cluster.ids(), Draws::new(seed, Site::Strike, u64::MAX, 1));
+    let (client, episodes) = (cluster.any_client(&mut draws), [1, 1, 2, 3][draws.below(4) as usize]);
+    let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
+    schedule.collect();
+    for _ in 0..episodes {
+        // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn.
+        let _ = (0..4).any(|_| schedule.cluster.has_failed() || schedule.episode());
+    }
+}
+
+struct Schedule<'a> {
+    cluster: &'a mut dyn Cluster,
+    draws: Draws,
+    all: Vec<NodeId>,
+    /// This client makes most calls, so that they build on each other's answers.
+    client: ClientId,
+    /// The messages that may be delivered next. The world also has all that were lost, and the end of the run delivers those.
+    sent: Vec<Address>,
+    held: Vec<Held>,
+}
+
+struct Held {
+    reply: Address,
+    /// The kind of the request that caused the reply.
+    answers: Cow<'static, str>,
+    /// A reply is delivered once in each part of an episode, or it could cause requests and answer them for ever.
+    is_spent: bool,
+}
+
+/// What makes the asker send something.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stimulus {
+    Call,
+    Timers,
+    /// The others also miss the first thing that they wait for, such as a heartbeat, and so they are ready to vote.
+    TimersEverywhere,
+}
+
+struct Episode {
+    asker: NodeId,
+    stimulus: Stimulus,
+    /// The draws of the call at the asker. Both calls are made from them, so that they are of one kind and about one key.
+    call: Draws,
+    /// Whether those who forget lose their disks.
+    wipes: bool,
+}
+
+/// The episode.
+impl Schedule<'_> {
+    /// Returns whether the asker sent a request.
+    fn episode(&mut self) -> bool {
+        let all = self.all.clone();
+        self.time_passes(&all, 8);
+        if self.draws.chance(0.3) {
+            self.calls(&all, &all, 4);
+        }
+        let stimuli = [Stimulus::Call, Stimulus::Timers, Stimulus::Timers, Stimulus::TimersEverywhere];
+        let mut stimulus = self.one_of(&stimuli);
+        if stimulus == Stimulus::Timers && !self.cluster.favourites().is_empty() && self.draws.chance(0.6) {
+            stimulus = Stimulus::TimersEverywhere;
+        }
+        let asker = self.node(&all, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
+        let call = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
+        let wipes = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
+        let episode = Episode { asker, stimulus, call, wipes };
+
+        self.stimulate(&episode, &all);
+        let (requests, repliers) = self.interrupt(&episode);
+        if requests.is_empty() {
+            return false;
+        }
+        // A node with a new disk has to join, so it is rarely cut off.
+        let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
+        let others = without(&all, &[asker]);
+        if self.draws.chance(0.9) {
+            self.renew();
+            self.forget(&episode, &repliers);
+        }
+        let (group, chance) = if is_cut_off { (&others, 0.85) } else { (&all, 0.25) };
+        self.renew();
+        if self.draws.chance(chance) {
+            self.timeouts(group);
+        }
+        if self.draws.chance(chance) {
+            self.hold_replies(asker, &requests, &others);
+        }
+        if self.draws.chance(chance) {
+            self.calls(&others, group, 6);
+        }
+        self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all });
+        self.ask_again(asker, &repliers);
+        true
+    }
+
+    /// Calls the asker, and fires its timers if they are the stimulus. The group hears of a call that is not.
+    fn stimulate(&mut self, episode: &Episode, group: &[NodeId]) {
+        let Episode { asker, stimulus, .. } = *episode;
+        self.sent.clear();
+        self.renew();
+        self.cluster.ask(self.client, asker, &mut episode.call.clone());
+        self.collect();
+        if stimulus == Stimulus::Call {
+            return;
+        }
+        self.exchange(group);
+        if stimulus == Stimulus::TimersEverywhere {
+            for other in without(&without(&self.all, &[asker]), &self.cluster.favourites()) {
+                self.cluster.fire(other, &|timer| timer.place == 0);
+            }
+            self.collect();
+        }
+        self.sent.clear();
+        self.renew();
+        // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
+        self.cluster.fire(asker, &|_| true);
+        self.cluster.fire(asker, &|_| true);
+        self.collect();
+    }
+
+    /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those requests and nodes.
+    fn interrupt(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
+        let (all, asker) = (self.all.clone(), episode.asker);
+        let is_request =
+            |it: &Address| it.from == Place::Node(asker) && matches!(it.to, Place::Node(to) if to != asker);
+        let mut rounds = self.one_of(if episode.wipes { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
+        for _ in 0..MOST_HOPS {
+            if self.sent.iter().any(is_request) {
+                if rounds == 0 {
+                    break;
+                }
+                rounds -= 1;
+            }
+            self.hop(&all);
+        }
+        let mut requests = mem::take(&mut self.sent);
+        requests.retain(is_request);
+        let mut repliers = all;
+        repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
+        self.draws.shuffle(&mut repliers);
+        let any = 1 + self.draws.below(repliers.len() as u64) as usize;
+        // The cluster can replace disks only while a majority has not heard the request.
+        let usual = if episode.wipes { 1 } else { usize::MAX };
+        repliers.truncate(self.one_of(&[usual, usual, 1, any]));
+        requests.retain(|request| is_among(request.to, &repliers));
+        self.hold_replies(asker, &requests, &repliers);
+        (requests, repliers)
+    }
+
+    /// Delivers copies of the requests, lets the group work on them, and holds what it sends to the asker.
+    fn hold_replies(&mut self, asker: NodeId, requests: &[Address], group: &[NodeId]) {
+        for request in requests {
+            self.sent = vec![Address { again: true, ..request.clone() }];
+            for hop in 0..MOST_HOPS {
+                for address in mem::take(&mut self.sent) {
+                    if hop > 0 && address.to == Place::Node(asker) {
+                        self.hold(address, request.kind.clone());
+                    } else if is_among(address.to, group) {
+                        self.deliver(address);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Restarts the asker and some who replied, or replaces their disks.
+    fn forget(&mut self, episode: &Episode, repliers: &[NodeId]) {
+        let mut victims = vec![episode.asker];
+        if self.draws.chance(0.6) {
+            victims.extend(repliers);
+        }
+        self.draws.shuffle(&mut victims);
+        while let Some(victim) = victims.pop() {
+            if self.cluster.is_spared(victim) {
+                continue;
+            }
+            let is_wiped = episode.wipes && self.cluster.may_wipe(victim);
+            let lose = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
+            self.cluster.crash(victim, lose);
+            if is_wiped {
+                self.cluster.wipe(victim);
+            }
+            self.cluster.boot(victim);
+            self.collect();
+            if is_wiped {
+                // Those who have not forgotten yet stay away: they would tell the cluster what only they know.
+                let group = without(&self.all, &victims);
+                for _ in 0..20 {
+                    self.time_passes(&group, 1);
+                    if self.cluster.has_joined(victim) {
+                        break;
+                    }
+                }
+            }
+        }
+    }
+
+    fn ask_again(&mut self, asker: NodeId, repliers: &[NodeId]) {
+        let all = self.all.clone();
+        for _ in 0..MOST_HOPS {
+            if self.held.iter().any(|held| held.is_spent && held.reply.to == Place::Node(asker)) {
+                break;
+            }
+            self.hop(&all);
+        }
+        let mut side = without(&without(&all, repliers), &[asker]);
+        self.draws.shuffle(&mut side);
+        let (lacking, any) =
+            (majority(all.len()).saturating_sub(1 + repliers.len()), self.draws.below(all.len() as u64));
+        side.truncate(if self.draws.chance(0.7) { lacking } else { any as usize });
+        side.push(asker);
+        self.exchange(&side);
+        let rest = without(&all, &side);
+        if self.draws.chance(0.7) {
+            self.timeouts(&rest);
+        }
+        self.calls(&rest, &rest, 2);
+        self.calls(&[asker], &side, 2);
+    }
+}
+
+/// What a group of nodes does on its own.
+impl Schedule<'_> {
+    /// Fires the next so many timers of the group, and delivers what they cause.
+    fn time_passes(&mut self, group: &[NodeId], timers: u32) {
+        for _ in 0..timers {
+            self.cluster.fire_next(group);
+            self.collect();
+            self.exchange(group);
+        }
+    }
+
+    /// Lets the group hear nothing for so long that all its timeouts end, and then recover.
+    fn timeouts(&mut self, group: &[NodeId]) {
+        for node in group.iter().chain(group) {
+            self.cluster.fire(*node, &|_| true);
+            self.collect();
+        }
+        self.sent.clear();
+        self.time_passes(group, 4);
+    }
+
+    /// Makes up to so many calls, one after the other.
+    fn calls(&mut self, at: &[NodeId], group: &[NodeId], most: u64) {
+        for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(most) } {
+            let via = self.node(at, 0.8);
+            let client =
+                if self.draws.chance(0.8) { self.client } else { self.cluster.any_client(&mut self.draws) };
+            self.cluster.ask(client, via, &mut self.draws);
+            self.collect();
+            self.exchange(group);
+        }
+    }
+
+    fn node(&mut self, nodes: &[NodeId], chance_of_favourite: f64) -> NodeId {
+        let mut favourites = self.cluster.favourites();
+        favourites.retain(|id| nodes.contains(id));
+        let among = if self.draws.chance(chance_of_favourite) && !favourites.is_empty() {
+            &favourites
+        } else {
+            nodes
+        };
+        self.one_of(among)
+    }
+
+    fn one_of<T: Copy>(&mut self, among: &[T]) -> T {
+        among[self.draws.below(among.len() as u64) as usize]
+    }
+}
+
+/// The network.
+impl Schedule<'_> {
+    fn exchange(&mut self, group: &[NodeId]) {
+        (0..MOST_HOPS).for_each(|_| self.hop(group));
+    }
+
+    /// Delivers what the nodes of the group have sent to each other and to clients. The rest is lost.
+    fn hop(&mut self, group: &[NodeId]) {
+        for address in mem::take(&mut self.sent) {
+            if is_among(address.from, group) && is_among(address.to, group) {
+                self.deliver(address);
+            }
+        }
+    }
+
+    fn deliver(&mut self, address: Address) {
+        self.cluster.deliver(address);
+        self.collect();
+    }
+
+    /// Notes what the last actions sent, and delivers the held replies that fit it.
+    fn collect(&mut self) {
+        let new = self.cluster.newly_sent();
+        let mut due = Vec::new();
+        for held in self.held.iter_mut().filter(|held| !held.is_spent) {
+            held.is_spent = new.iter().any(|it| it.from == held.reply.to && it.kind == held.answers);
+            due.extend(held.is_spent.then(|| Address { again: true, ..held.reply.clone() }));
+        }
+        self.sent.extend(new);
+        due.into_iter().for_each(|reply| self.deliver(reply));
+    }
+
+    fn hold(&mut self, reply: Address, answers: Cow<'static, str>) {
+        self.held.retain(|held| held.reply != reply);
+        if self.held.len() == MOST_HELD {
+            self.held.remove(0);
+        }
+        self.held.push(Held { reply, answers, is_spent: false });
+    }
+
+    fn renew(&mut self) {
+        self.held.iter_mut().for_each(|held| held.is_spent = false);
+    }
+}
+
+fn without(nodes: &[NodeId], left_out: &[NodeId]) -> Vec<NodeId> {
+    nodes.iter().copied().filter(|id| !left_out.contains(id)).collect()
+}
+
+/// Clients belong to every group.
+fn is_among(place: Place, group: &[NodeId]) -> bool {
+    !matches!(place, Place::Node(id) if !group.contains(&id))
+}

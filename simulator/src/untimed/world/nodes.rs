@@ -1,0 +1,225 @@
+//! The nodes of a world: their steps, disks, crashes and outputs.
+use std::borrow::Cow;
+
+use synod_protocol::{
+    Answer, Durable, Effect, Effects, Input, Loss, Message, Node, NodeId, Observer, PacketId, Place,
+    Violation, What,
+};
+
+use super::{Armed, Station, Waiting, World, place, shortened};
+use crate::assertion::inside_node;
+use crate::untimed::Address;
+use crate::untimed::flights::{Content, Flight, digest};
+use crate::{Draws, Site};
+
+impl<N: Node, O: Observer<N>> World<N, O> {
+    /// Takes what the address names from the network. If it still waits at its node, it leaves first.
+    fn take(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
+        let Flight { ticket, packet, .. } = self.flights.find(address)?;
+        let ticket = *ticket;
+        if let (None, Place::Node(sender)) = (packet, address.from) {
+            self.let_out(sender, |waiting| waiting.ticket <= ticket);
+        }
+        self.flights.take((address.from, address.to), ticket)
+    }
+
+    pub(super) fn lose(&mut self, address: &Address) {
+        if let Some(packet) = self.take(address).and_then(|(flight, _)| flight.packet) {
+            self.emit(Place::Network, What::Dropped { packet, why: Loss::Lost });
+        }
+    }
+
+    pub(super) fn deliver(&mut self, address: &Address) {
+        let link = (address.from, address.to);
+        let Some((flight, content)) = self.take(address) else { return };
+        let Some(packet) = flight.packet else { return };
+        if address.again {
+            let twin = self.new_packet();
+            self.emit(Place::Network, What::Duplicated { packet, twin });
+            if flight.is_early {
+                self.flights.add_early(link, flight.kind, twin, content.clone());
+            } else {
+                self.flights.add(link, flight.kind, flight.digest, Some(twin), content.clone());
+            }
+        }
+        match (address.to, content) {
+            (Place::Node(to), Content::Input(input)) => {
+                self.reached(&input);
+                self.handle(to, Some(packet), &input);
+            }
+            (Place::Client(name), Content::Answer(caller, Answer::Done(response))) => {
+                self.returned(name, packet, caller, response);
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn handle(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
+        let Some(node) = &mut self.nodes[place(id)] else { return };
+        let (effects, clock) = (&mut self.effects, self.now);
+        let view = inside_node(|| {
+            effects.step(clock, node, input);
+            node.view()
+        });
+        let view = match view {
+            Ok(view) => view,
+            Err(assertion) => return self.assertion_failed(id, &format!("handed {input:?}"), &assertion),
+        };
+        let mut effects = std::mem::take(&mut self.effects);
+        let list = effects.as_slice().into();
+        let what = What::Handled { clock, packet, input: Cow::Borrowed(input), effects: list, view };
+        let cause = self.emit(Place::Node(id), what);
+        self.carry_out(id, cause, &mut effects);
+        self.effects = effects;
+    }
+
+    pub(super) fn boot(&mut self, id: NodeId) {
+        let station = &self.stations[place(id)];
+        let (records, durable) = (station.synced, station.durable.clone());
+        let (effects, config, clock) = (&mut self.effects, &self.config, self.now);
+        effects.set_disk(station.wipes);
+        let booted = inside_node(|| {
+            let node = effects.boot(clock, id, config, durable.clone());
+            let view = node.view();
+            (node, view)
+        });
+        let (node, view) = match booted {
+            Ok(booted) => booted,
+            Err(assertion) => return self.assertion_failed(id, "booting", &assertion),
+        };
+        self.nodes[place(id)] = Some(node);
+        let mut effects = std::mem::take(&mut self.effects);
+        let list = effects.as_slice().into();
+        let what = What::Booted { clock, records, effects: list, view, durable: Some(&durable) };
+        let cause = self.emit(Place::Node(id), what);
+        self.carry_out(id, cause, &mut effects);
+        self.effects = effects;
+    }
+
+    fn assertion_failed(&mut self, id: NodeId, doing: &str, assertion: &str) {
+        let doing = shortened(doing);
+        let story = format!("{id} at {}, {doing}: {assertion}", self.now);
+        self.violation.get_or_insert(Violation::new("An assertion of the node", story));
+    }
+
+    fn carry_out(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {
+        let (effects, is_early) = effects.drain_with_early();
+        for (effect, number) in effects.zip(0..) {
+            let station = &mut self.stations[place(id)];
+            match effect {
+                Effect::Send(to, message) => {
+                    let kind = message.kind();
+                    let (to, content) = (Place::Node(to), Content::Input(Input::Message(id, message)));
+                    if is_early(number) {
+                        let packet = self.new_packet();
+                        self.flights.add_early((Place::Node(id), to), kind, packet, content);
+                        self.emit(Place::Node(id), What::Sent { packet, to, cause, effect: number });
+                    } else {
+                        self.output(id, cause, number, to, kind, content);
+                    }
+                }
+                Effect::Reply(caller, answer) => {
+                    // A node that is a client of other nodes has no name in the list.
+                    let name = self.names.get(&caller.client).copied().unwrap_or(caller.client);
+                    let content = Content::Answer(caller, answer);
+                    self.output(id, cause, number, Place::Client(name), Address::ANSWER, content);
+                }
+                Effect::Persist(record) => station.unsynced.push_back(record),
+                Effect::SetTimer(timer, after) => {
+                    let drawn = Draws::new(0, Site::Timer, cause, number.into()).within(&after);
+                    let armed = Armed { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
+                    station.timers.insert(timer, armed);
+                }
+                Effect::CancelTimer(timer) => {
+                    station.timers.remove(&timer);
+                }
+                Effect::Event(_) => {}
+            }
+        }
+        // Outputs that wait for no record leave now.
+        let synced = self.stations[place(id)].synced;
+        self.let_out(id, |waiting| waiting.after_records <= synced);
+    }
+
+    fn output(
+        &mut self,
+        id: NodeId,
+        cause: u64,
+        effect: u32,
+        to: Place,
+        kind: &'static str,
+        content: Content<N>,
+    ) {
+        let link = (Place::Node(id), to);
+        let ticket = self.flights.add(link, kind, digest(&content), None, content);
+        let station = &mut self.stations[place(id)];
+        let after_records = station.written();
+        station.waiting.push_back(Waiting { link, ticket, after_records, cause, effect });
+    }
+
+    /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
+    /// keep their order, so that one can only leave after those before it.
+    fn let_out(&mut self, id: NodeId, leaves: impl Fn(&Waiting) -> bool) {
+        while let Some(output) = self.stations[place(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
+            self.sync(id, output.after_records);
+            let packet = self.new_packet();
+            let Waiting { link, ticket, cause, effect, .. } = output;
+            if let Some(flight) = self.flights.get_mut(link, ticket) {
+                flight.packet = Some(packet);
+                let flight = *flight;
+                // The client may have another name in the list.
+                let to = match self.flights.content(&flight) {
+                    Some(Content::Answer(caller, _)) => Place::Client(caller.client),
+                    _ => link.1,
+                };
+                self.emit(Place::Node(id), What::Sent { packet, to, cause, effect });
+            }
+        }
+    }
+
+    /// Makes the first `records` records durable.
+    fn sync(&mut self, id: NodeId, records: u64) {
+        let station = &mut self.stations[place(id)];
+        if records <= station.synced {
+            return;
+        }
+        let count = (records - station.synced) as usize;
+        for record in station.unsynced.drain(..count) {
+            station.durable.apply(&record);
+        }
+        station.synced = records;
+        self.emit(Place::Node(id), What::Synced { records });
+    }
+
+    /// Crashes a node. All outputs leave that wait for no lost record, because one that is never delivered is as good as lost. So
+    /// the number of lost records is enough to say what the crash keeps of records and of outputs (rule 2).
+    pub(super) fn crash(&mut self, id: NodeId, lose: u64) {
+        let station = &self.stations[place(id)];
+        let records = station.written() - lose.min(station.unsynced.len() as u64);
+        self.let_out(id, |waiting| waiting.after_records <= records);
+        self.sync(id, records);
+        let station = &mut self.stations[place(id)];
+        station.unsynced.clear();
+        station.timers.clear();
+        for Waiting { link, ticket, .. } in std::mem::take(&mut station.waiting) {
+            self.flights.take(link, ticket);
+        }
+        self.nodes[place(id)] = None;
+        self.emit(Place::Node(id), What::Crashed { records });
+    }
+
+    /// Replaces the disk of a node that is down. Nodes that were given new disks before sync first: an operator waits until they
+    /// have joined for good, and a later crash must not take that back.
+    pub(super) fn wipe(&mut self, id: NodeId) {
+        for other in self.ids() {
+            let station = &self.stations[place(other)];
+            if station.wipes > 0 {
+                self.sync(other, station.written());
+                self.let_out(other, |_| true);
+            }
+        }
+        let station = &mut self.stations[place(id)];
+        *station = Station::empty(station.wipes + 1);
+        self.emit(Place::Node(id), What::Wiped);
+    }
+}

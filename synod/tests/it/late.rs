@@ -1,0 +1,139 @@
+//! A roll call that numbers its rounds. Sweeps show whether the number can repeat, so that an old reply counts for a new round.
+use serde::{Deserialize, Serialize};
+use synod::{Draws, Fault, Simulated, protocol::*};
+use synod_lab::{Subject, counterexample::Counterexample, counterexample::replay::Until, draw::draw};
+
+/// What the number of a round survives.
+const NOTHING: u8 = 0;
+const RESTARTS: u8 = 1;
+const LOST_DISKS: u8 = 2;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Rounds(u64);
+
+impl Durable for Rounds {
+    type Record = u64;
+
+    fn apply(&mut self, round: &u64) {
+        self.0 = *round;
+    }
+}
+
+/// The server compares only `round`. The caller is there to show that it was wrong.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Roll {
+    is_reply: bool,
+    round: u64,
+    caller: Caller,
+}
+
+impl Message for Roll {
+    fn kind(&self) -> &'static str {
+        if self.is_reply { "Here" } else { "Roll" }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Server {
+    nodes: u32,
+    id: NodeId,
+    first_round: u64,
+    rounds: Stable<Rounds>,
+    open: Option<Roll>,
+}
+
+impl Node for Server {
+    type Config = (u32, u8);
+    type Message = Roll;
+    type Timer = ();
+    type Request = ();
+    type Response = ();
+    type Event = Never;
+    type Record = u64;
+    type Durable = Rounds;
+    type View = ();
+
+    fn boot(id: NodeId, &(nodes, survives): &(u32, u8), rounds: Rounds, out: &mut Effects<Self>) -> Self {
+        let rounds = Stable::recovered(if survives == NOTHING { Rounds(0) } else { rounds });
+        let first_round = if survives == LOST_DISKS { out.disk() << 32 } else { 0 };
+        Server { nodes, id, first_round, rounds, open: None }
+    }
+
+    fn on_request(&mut self, caller: Caller, (): &(), out: &mut Effects<Self>) {
+        let round = self.rounds.0.max(self.first_round) + 1;
+        self.rounds.write(round, out);
+        let roll = *self.open.insert(Roll { is_reply: false, round, caller });
+        (1..=self.nodes).map(NodeId).filter(|id| *id != self.id).for_each(|id| out.send(id, roll));
+    }
+
+    fn on_message(&mut self, from: NodeId, roll: &Roll, out: &mut Effects<Self>) {
+        if !roll.is_reply {
+            out.send(from, Roll { is_reply: true, ..*roll });
+        } else if let Some(open) = self.open.take_if(|open| open.round == roll.round) {
+            assert!(open.caller == roll.caller, "an old reply was counted");
+            out.reply(open.caller, ());
+        }
+    }
+
+    fn on_timer(&mut self, (): (), _: &mut Effects<Self>) {}
+
+    fn view(&self) {}
+}
+
+struct RollCall;
+
+impl Algorithm for RollCall {
+    type Node = Server;
+    const NAME: &'static str = "roll-call";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(nodes: u32) -> (u32, u8) {
+        (nodes, SURVIVES.get())
+    }
+}
+
+thread_local! {
+    /// The three variants share one type, so that the lab is compiled once for them.
+    static SURVIVES: std::cell::Cell<u8> = const { std::cell::Cell::new(NOTHING) };
+}
+
+impl Simulated for RollCall {
+    const FAULTS: &'static [Fault] = &Fault::EVERY;
+
+    fn request(_: ClientId, _: u64, _: &mut Draws) {}
+}
+
+/// The first counterexample of the untimed runs of a hundred seeds. It must replay.
+fn counterexample(survives: u8) -> Option<Counterexample> {
+    SURVIVES.set(survives);
+    let subject = Subject::of::<RollCall>();
+    let config = |seed| draw(&subject, seed, subject.faults, &Default::default());
+    let found = (0..100).find_map(|seed| (subject.shrink_moves)(&config(seed)))?.counterexample;
+    let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");
+    assert_eq!((replayed.skipped, replayed.violation.as_ref()), (None, Some(&found.violation)));
+    assert!(found.violation.story.contains("an old reply was counted"), "{}", found.violation);
+    Some(found)
+}
+
+fn count(found: &Counterexample, words: &str) -> usize {
+    found.actions().iter().filter(|action| action.text.contains(words)).count()
+}
+
+#[test]
+fn a_number_in_memory_repeats_after_a_restart() {
+    let found = counterexample(NOTHING).expect("a reply outlasts a restart");
+    assert_eq!((found.nodes, count(&found, "crashes"), count(&found, "empty disk")), (2, 1, 0));
+}
+
+/// Two nodes would show it too, but a cluster of two need not survive a lost disk.
+#[test]
+fn a_number_on_disk_repeats_after_the_disk_is_lost() {
+    let found = counterexample(RESTARTS).expect("a reply outlasts a disk");
+    assert_eq!((found.nodes, count(&found, "empty disk")), (3, 1));
+    assert!(found.actions().len() <= 7, "{:?}", found.actions());
+}
+
+#[test]
+fn a_number_that_names_the_disk_never_repeats() {
+    assert!(counterexample(LOST_DISKS).is_none());
+}
