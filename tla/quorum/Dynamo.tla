@@ -264,7 +264,11 @@ EnterEra(s, m) ==
     /\ census' = [census EXCEPT ![s] = {}]
     /\ UNCHANGED <<msgs, ledger>>
 
+\* A server on a replaced disk has forgotten which values it has had and which eras it has used.
+HasFirstDisk(s) == disk[s].number = 0
+
 BeginCensus(s) ==
+    /\ HasFirstDisk(s)
     /\ census[s] = {}
     /\ Tombstones(s) # {}
     /\ Enters(s, Era(s) + 1)
@@ -273,8 +277,10 @@ BeginCensus(s) ==
 
 IsDead(s, key) == ~HasValue(s, key) /\ key \notin disk[s].emptied
 
+\* An answer carries the era of its sender. If that were later than the question's, it could count for a later census.
 HandleCensus(s, m) ==
-    /\ Hears(s, m, "Census")
+    /\ Believes(s, m, "Census")
+    /\ HasFirstDisk(s)
     /\ msgs' = msgs \cup {OfKeys("Dead", s, m.from, {key \in m.keys : IsDead(s, key)})}
     /\ UNCHANGED <<disk, calls, census, ledger>>
 
@@ -311,7 +317,7 @@ Wipe(s) ==
     /\ ledger' = [ledger EXCEPT !.lost = @ + 1]
     /\ UNCHANGED msgs
 
-\* Models narrow these. A cluster either collects tombstones or loses disks: DeletedStaysDeleted does not hold with both.
+\* Models narrow these. A server on a replaced disk believes messages from before a collection, and so can break DeletedStaysDeleted.
 Gets(s) == Get
 Puts(s) == Put
 Finds(s) == Put

@@ -53,6 +53,11 @@ LatePlans == {Plan("put", 1, "s1", {7}, {}, {}), Plan("put", 2, "s1", {}, FirstO
               Plan("get", 3, "s1", {}, {}, {2})}
 LateLinks == {<<"Get", "s1", "s3">>}
 
+\* Both homes have tombstones, so both may begin an era. Then s2 takes a put, and s1 its delete. s1 asks for two censuses.
+CensusPlans == {Plan("put", 1, "s1", {}, {}, {}), Plan("put", 2, "s2", {}, {}, {1}), Plan("put", 3, "s2", {7}, {}, {2}),
+                Plan("put", 4, "s1", {}, {[writer |-> <<"s2", 0, 1>>, n |-> 2]}, {3})}
+CensusLinks == {<<"Census", "s1", "s1">>, <<"Census", "s1", "s2">>}
+
 \* A client tries until it has an answer.
 Planned(s, kind) == {p.call : p \in {q \in Plans : /\ q.kind = kind /\ q.at = s
                                                    /\ kind = "late" \/ q.call.id \notin ledger.acked
@@ -70,6 +75,13 @@ OrderlyPuts(s) == {c \in MCPuts(s) : c.val = {} => HasValue(s, 0)}
 OrderlyCensus == {s \in {"s1"} : Era(s) = 0 /\ Id(2) \in ledger.acked}
 \* The disk is lost between the two puts, or not at all.
 OrderlyDisk == {s \in {"s1"} : ledger.lost = 0 /\ Id(1) \in ledger.acked /\ Id(2) \notin disk[s].written}
+\* s1 begins a census before the put, and another after the delete. In between it crashes or loses its disk, and s2 may begin an era.
+\* In its first census s1 asks only s2.
+TwoCensuses == {s \in Two : IF s = "s2" THEN Era(s) = 1 /\ Id(3) \notin disk[s].written
+                            ELSE Era(s) < 2 /\ IF Id(4) \in ledger.acked THEN TRUE ELSE Era(s) = 0 /\ Id(2) \in ledger.acked /\ ledger.lost = 0}
+AfterFirstCensus == {s \in {"s1"} : census[s] # {} /\ msgs # {} /\ Id(3) \notin disk["s2"].written}
+CensusPuts(s) == {c \in MCPuts(s) : c.id = Id(3) => msgs # {} /\ census["s1"] = {}}
+CensusSendable(s) == {m \in MCSendable(s) : m.to = s => Id(4) \in ledger.acked}
 
 StayOpen(s) == {}
 OnlyGets(s) == {c \in calls[s] : c.work = "get"}
@@ -133,6 +145,12 @@ BugOnlyHomes(c) == Homes(0) \subseteq c.heard
 
 \* Versions are taken from messages of any era.
 BugAnyEra(s, m, type) == m.type = type /\ m.era <= Era(s)
+
+\* A census of an earlier era is answered in the present one.
+BugLateCensus(s, m, type) == m.type = type /\ IF type = "Census" THEN m.era <= Era(s) ELSE m.era = Era(s)
+
+\* A server that has lost its disk begins a census, in an era that it has used before.
+BugAnyDisk(s) == TRUE
 
 \* A server that has lost its disk keeps its name.
 BugSameName(s, epoch) == <<s, 0, epoch>>

@@ -10,7 +10,12 @@
 //! 3. If all say so of a key, no message of this era or a later one carries one of its old values, because its sender would
 //!    have had that value. By 1, no other message is believed. So the homes may forget the tombstones that the census began with.
 //!
-//! While one server is silent, tombstones stay.
+//! Step 3 needs answers that were given after the census began. So a server answers a census only in the era of that census,
+//! and an answer counts only in its own era. A server begins at most one census in an era, because the era is on its disk before
+//! the questions leave.
+//!
+//! While one server is silent, tombstones stay. A server on a replaced disk is silent for good, and begins no census: it has
+//! forgotten which values it has had and which eras it has used.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -35,7 +40,7 @@ impl<V: Data> Dynamo<V> {
     ///
     /// Spec: Dynamo!BeginCensus
     pub(super) fn collect(&mut self, out: &mut Effects<Self>) {
-        if self.tombstones.is_empty() {
+        if self.tombstones.is_empty() || !self.has_first_disk() {
             return;
         }
         if let (None, Some(era)) = (&self.census, self.disk.era.checked_add(1)) {
@@ -66,6 +71,7 @@ impl<V: Data> Dynamo<V> {
                 | Body::Put { .. }
                 | Body::Repair { .. }
                 | Body::Handoff { .. }
+                | Body::Census(_)
                 | Body::Dead(_)
         );
         let is_outdated = is_of_its_era && era < self.disk.era;
@@ -94,6 +100,9 @@ impl<V: Data> Dynamo<V> {
 
     /// Spec: Dynamo!HandleCensus
     pub(super) fn on_census(&self, from: NodeId, keys: &BTreeSet<Key>, out: &mut Effects<Self>) {
+        if !self.has_first_disk() {
+            return;
+        }
         let is_dead = |key: &Key| !self.disk.has_value(*key) && !self.disk.emptied.contains(key);
         let dead: BTreeSet<Key> = keys.iter().copied().filter(is_dead).collect();
         out.note(DynamoEvent::Counted { alive: keys.len() - dead.len() });
@@ -124,5 +133,9 @@ impl<V: Data> Dynamo<V> {
             out.note(DynamoEvent::Forgot { key, seen: seen.clone() });
             self.change(key, Record::Dropped { key }, out);
         }
+    }
+
+    pub(super) fn has_first_disk(&self) -> bool {
+        self.disks_replaced == 0
     }
 }

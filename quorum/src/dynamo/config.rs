@@ -24,7 +24,7 @@ pub struct Config {
     /// Whether other servers stand in for homes that do not answer.
     pub sloppy: bool,
     /// Whether tombstones are collected. Turn it off where disks may be replaced: a server without its disk has forgotten
-    /// which messages are too old to be believed.
+    /// which messages are too old to be believed. If it is on, collection stops when the first disk is replaced.
     pub collects: bool,
     /// A hash tree has so many levels below its root, and 8 times as many branches on each as on the one above.
     pub tree_levels: u32,

@@ -143,8 +143,9 @@ impl Ledger {
 }
 
 /// Says what is left to do among the servers that are up: homes of a key differ, a hint is not at its home, or a tombstone is not
-/// collected although all members are up.
+/// collected although all members are up and have their first disks.
 pub fn disagreement<V: Data>(nodes: Nodes<'_, Dynamo<V>>) -> Option<String> {
+    let answer_a_census = nodes.iter().filter(|(_, server)| server.has_first_disk()).count();
     for (id, server) in nodes.iter() {
         for (key, entry) in &server.disk.entries {
             if let Some(home) = entry.hint_for.iter().find(|home| nodes.get(**home).is_some()) {
@@ -158,7 +159,7 @@ pub fn disagreement<V: Data>(nodes: Nodes<'_, Dynamo<V>>) -> Option<String> {
             }
         }
         if let Some(key) =
-            server.tombstones.first().filter(|_| nodes.iter().count() == server.config.members.len())
+            server.tombstones.first().filter(|_| answer_a_census == server.config.members.len())
         {
             return Some(format!("{id} still has a tombstone of key {key}"));
         }

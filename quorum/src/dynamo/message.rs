@@ -58,6 +58,9 @@ pub enum Body<V> {
         key: Key,
         home: NodeId,
     },
+    /// Counts for the get with this `call`, and only in the era in which it was sent. An answer to an earlier try of the call counts
+    /// too, also after a crash of the coordinator, because it was given after the client had called. A server on a replaced disk
+    /// answers with what it has, so a get may then be stale.
     Versions {
         call: CallId,
         key: Key,
@@ -70,6 +73,9 @@ pub enum Body<V> {
         home: NodeId,
         versions: Versions<V>,
     },
+    /// Counts for the put with this `call`, in any era. It leaves when a version of that call is durable at the sender, so it holds
+    /// for every try of the call. A coordinator that has lost its disk makes a second version of the call, and may count a copy of
+    /// the first: both have the same value, and replace the same versions. If the sender loses its disk, one of the W copies is gone.
     Stored {
         call: CallId,
         key: Key,
@@ -84,7 +90,8 @@ pub enum Body<V> {
         key: Key,
         versions: Versions<V>,
     },
-    /// The home has the versions that `seen` names.
+    /// The home has the versions that `seen` names. It counts for any hint that has no others. A late copy does no harm, because
+    /// no server uses the name of a version twice, not even on a new disk.
     Taken {
         key: Key,
         seen: VersionVector,
@@ -96,8 +103,10 @@ pub enum Body<V> {
         leaves: BTreeSet<u32>,
         keys: Vec<(Key, u64)>,
     },
-    /// Asks which of these keys have had no value at the receiver in this era.
+    /// Asks which of these keys have had no value at the receiver in this era. A receiver that is in a later era does not answer.
     Census(BTreeSet<Key>),
+    /// Counts for the census that the receiver began in the era of this message. There is only one: the era is durable before the
+    /// questions leave, the census after a crash has a later era, and a server on a replaced disk begins none.
     Dead(BTreeSet<Key>),
     /// No server has a value that `seen` names, and no message will bring one.
     Forget {

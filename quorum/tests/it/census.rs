@@ -1,0 +1,108 @@
+//! Late questions and answers of Dynamo's census. Three servers are all homes, and the watch fails a test if a deleted value comes back.
+use synod_protocol::{
+    Answer, Message as _, NodeId,
+    by_hand::{Cluster, Envelope},
+};
+use synod_quorum::dynamo::{Config, Context, Dynamo, DynamoMessage, Request, Response, Timer, Watch};
+
+type Servers = Cluster<Dynamo<char>, Watch<char>>;
+type Late = Vec<Envelope<DynamoMessage<char>>>;
+
+fn get(cluster: &mut Servers, via: u32) -> (String, Context) {
+    let call = cluster.call(via, cluster.answers.len() as u32 + 1, 1, Request::Get { key: 0 });
+    cluster.deliver();
+    let [Answer::Done(Response::Found { siblings, context })] = cluster.answers_to(call)[..] else {
+        panic!("the get has no answer")
+    };
+    (siblings.iter().map(|sibling| sibling.value).collect(), context.clone())
+}
+
+fn put(cluster: &mut Servers, via: u32, value: Option<char>, context: Option<Context>) {
+    cluster.call(via, cluster.answers.len() as u32 + 1, 1, Request::Put { key: 0, value, context });
+}
+
+fn hold(cluster: &mut Servers, kind: &str) -> Late {
+    cluster.network.extract_if(.., |it| it.message.kind() == kind).collect()
+}
+
+/// All servers have a tombstone, and n1 has begun a census in era 1.
+fn counting() -> Servers {
+    let mut cluster = Servers::with(Config::new((1..=3).map(NodeId)), 3, |_| Ok(()));
+    put(&mut cluster, 1, None, None);
+    cluster.deliver();
+    cluster.fire(1, Timer::Collect);
+    cluster
+}
+
+/// 'b' is put at n2 and n3, and deleted through n1, which then begins a census and gets the late answers. n3 misses the delete.
+fn check_deleted_stays_deleted(mut cluster: Servers, late: Late) {
+    cluster.isolate(1);
+    put(&mut cluster, 2, Some('b'), None);
+    cluster.deliver();
+    let (values, context) = get(&mut cluster, 2);
+    assert_eq!(values, "b");
+    put(&mut cluster, 1, None, Some(context));
+    cluster.deliver();
+    cluster.heal();
+    cluster.fire(1, Timer::Collect);
+    cluster.network.splice(..0, late);
+    cluster.deliver_if(|it| it.to != NodeId(3));
+    cluster.network.clear();
+    for id in [1, 2, 3, 1, 2, 3] {
+        cluster.fire(id, Timer::Compare);
+        cluster.deliver();
+    }
+    assert_eq!(get(&mut cluster, 1).0, "");
+}
+
+#[test]
+fn the_answer_to_a_late_census_does_not_count_for_a_later_one() {
+    // The census ends, but its Forgets are lost, and copies of its questions are slow.
+    let mut cluster = counting();
+    let questions = cluster.network.clone();
+    cluster.deliver_if(|it| it.message.kind() != "Forget");
+    cluster.network.clear();
+    // n2 begins era 2, of which n1 hears nothing. Then the old questions arrive.
+    cluster.fire(2, Timer::Collect);
+    cluster.deliver_if(|it| it.to != NodeId(1));
+    cluster.network = questions;
+    cluster.deliver_if(|it| it.to != NodeId(1));
+    let answers = hold(&mut cluster, "Dead");
+    check_deleted_stays_deleted(cluster, answers);
+}
+
+#[test]
+fn an_answer_does_not_count_after_the_server_that_asked_has_crashed_or_lost_its_disk() {
+    for loses_disk in [false, true] {
+        let mut cluster = counting();
+        cluster.deliver_if(|it| it.message.kind() == "Census");
+        let answers = hold(&mut cluster, "Dead");
+        assert_eq!(answers.len(), 3);
+        cluster.crash(1);
+        if loses_disk {
+            cluster.wipe(1);
+        }
+        cluster.restart(1);
+        check_deleted_stays_deleted(cluster, answers);
+    }
+}
+
+/// It may have sent the value in this era, and cannot know.
+#[test]
+fn a_server_on_a_new_disk_answers_no_census() {
+    let mut cluster = counting();
+    cluster.crash(3);
+    cluster.wipe(3);
+    cluster.restart(3);
+    cluster.deliver_if(|it| it.message.kind() == "Census");
+    assert_eq!(cluster.kinds_on_the_way(), [(1, 1, "Dead"), (2, 1, "Dead")]);
+}
+
+#[test]
+fn two_servers_that_begin_the_same_era_both_end_their_census() {
+    let mut cluster = counting();
+    cluster.fire(2, Timer::Collect);
+    cluster.deliver_if(|it| it.message.kind() != "Forget");
+    assert_eq!(hold(&mut cluster, "Forget").len(), 2 * 3);
+    assert!(cluster.ids().all(|id| cluster.disk(id).era == 1));
+}
