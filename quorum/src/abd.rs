@@ -40,6 +40,6 @@ mod event;
 pub use event::{AbdEvent, View};
 
 mod watch;
-pub use watch::{Watch, one_value_per_tag};
+pub use watch::{Watch, one_value_per_tag, quorum_has_the_answer};
 
 mod words;

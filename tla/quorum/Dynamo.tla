@@ -356,6 +356,10 @@ Spec == Init /\ [][Next]_vars
 NoWriteIsLost == ledger.lost < W =>
     \A w \in {x \in ledger.current : x.id \in ledger.acked} : \E s \in Server : \E v \in VersionsAt(s, w.key).live : v.by = w.id
 
+\* W disks have each such put, less one for each disk that was lost.
+WritesHaveWCopies == \A w \in {x \in ledger.current : x.id \in ledger.acked} :
+    Cardinality({s \in Server : \E v \in VersionsAt(s, w.key).live : v.by = w.id}) + ledger.lost >= W
+
 \* Once a tombstone may be forgotten, no server has a value that it replaced.
 DeletedStaysDeleted == \A m \in {n \in msgs : n.type = "Forget"} :
     \A s \in Server : \A v \in Values(VersionsAt(s, m.key)) : ~Covers(m.seen, v.dot)

@@ -8,7 +8,7 @@
 //! | `story.rs` | what a person is told of a run |
 //! | `rows.rs` | what a server holds, for films and the stage |
 //! | `spans.rs` | what the rows in Jaeger say |
-//! | `scopes.rs` | what the model checker explores, and the invariant that it checks |
+//! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Abd.tla` |
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
-//! The model checker's scopes for the registers, and the invariant that it checks at each step.
+//! The model checker's scopes for the registers, and the invariants that it checks at each step.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
-use synod_quorum::abd::{self, AbdEvent, Request, one_value_per_tag};
+use synod_quorum::abd::{self, AbdEvent, Request, one_value_per_tag, quorum_has_the_answer};
 
 use super::{Abd, AbdNode};
 use crate::explore::Explored;
@@ -73,7 +73,7 @@ const SPREAD: &str = "a read stores what its server lacked";
 const NEWER: &str = "a server has a newer copy than its quorum told";
 const RESUMED: &str = "a write goes on with the tag that it had";
 
-/// No two values have one tag. There is nothing to remember for that.
+/// No two values have one tag, and a quorum has each answer. There is nothing to remember for that.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Tags;
 
@@ -91,6 +91,10 @@ impl Watch<AbdNode> for Tags {
                 _ => {}
             }
         }
-        one_value_per_tag(moment.node, moment.effects, &mut || moment.others())
+        one_value_per_tag(moment.node, moment.effects, &mut || moment.others())?;
+        let Some(input) = moment.input else { return Ok(()) };
+        quorum_has_the_answer(input, moment.effects, &mut || {
+            moment.others().chain([(moment.node, moment.after)])
+        })
     }
 }

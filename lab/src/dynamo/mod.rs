@@ -15,7 +15,7 @@ use std::time::Duration;
 use synod_protocol::{Algorithm, ClientId, NodeId, has_place, majority};
 use synod_quorum::dynamo::{
     self, Config, DynamoEvent, DynamoMessage, Request, Response, View, Watch,
-    invariants::{self, DELETED_STAYS_DELETED, NO_WRITE_IS_LOST, READS_ARE_FRESH},
+    invariants::{self, DELETED_STAYS_DELETED, NO_WRITE_IS_LOST, READS_ARE_FRESH, WRITES_HAVE_W_COPIES},
 };
 use synod_simulator::{Disagreement, Draws, Fault, KnobError, Predicates, Repeat, Sometimes};
 use synod_telemetry::Narrator;
@@ -101,7 +101,7 @@ impl Simulated for Dynamo {
     }
 
     fn properties(config: &Config) -> &'static [&'static str] {
-        &PROPERTIES[..if config.reads_are_fresh() { 3 } else { 2 }]
+        &PROPERTIES[..if config.reads_are_fresh() { 4 } else { 3 }]
     }
 
     fn disagreement() -> Option<Disagreement<DynamoNode>> {
@@ -214,4 +214,4 @@ impl Simulated for Dynamo {
 }
 
 /// The last one holds only where quorums meet.
-const PROPERTIES: &[&str] = &[NO_WRITE_IS_LOST, DELETED_STAYS_DELETED, READS_ARE_FRESH];
+const PROPERTIES: &[&str] = &[NO_WRITE_IS_LOST, WRITES_HAVE_W_COPIES, DELETED_STAYS_DELETED, READS_ARE_FRESH];

@@ -138,6 +138,7 @@ impl Watch<DynamoNode> for Memory {
                         _ => {}
                     }
                 }
+                Effect::Send(_, message) => self.ledger.note_sent(&message.body),
                 Effect::Reply(caller, Answer::Done(Response::Written)) => {
                     self.ledger.acknowledge(KEY, (*caller).into())
                 }

@@ -40,6 +40,10 @@ pub enum AbdMessage<V> {
         call: CallId,
         key: Key,
     },
+    /// Counts for the query of this `call`. An answer to an earlier run of the call counts too, also after a crash of the server
+    /// that asked, because it was given after the client had called. It leaves when the copy is durable.
+    ///
+    /// The algorithm does not survive a lost disk: that server would tell an older copy than it has acknowledged.
     Value {
         call: CallId,
         key: Key,
@@ -51,6 +55,7 @@ pub enum AbdMessage<V> {
         copy: Tagged<V>,
     },
     /// The sender has this tag or a greater one. The call alone would not say enough: a read that is run again may store another tag.
+    /// It leaves when the copy is durable, and tags never go back, so a late copy is still true after any crash.
     Stored {
         call: CallId,
         key: Key,

@@ -1,22 +1,24 @@
-//! The invariant that the order of writes rests on. Linearizability itself is judged by the history of the calls.
+//! The invariants that the order of calls rests on. Linearizability itself is judged by the history of the calls.
 use alloc::format;
 
-use synod_protocol::{Data, Effect, NodeId, Nodes, Observer, Place, Step, Violation};
+use synod_protocol::{Data, Effect, Input, NodeId, Nodes, Observer, Place, Step, Violation, What};
 
-use super::{Abd, Record};
+use super::{Abd, AbdEvent, AbdMessage, Record, Request};
 
-/// Checks [`one_value_per_tag`] at each step of a run.
+/// Checks [`one_value_per_tag`] and [`quorum_has_the_answer`] at each step of a run.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Watch;
 
 impl Watch {
-    pub const PROPERTIES: &'static [&'static str] = &["One Value per Tag"];
+    pub const PROPERTIES: &'static [&'static str] = &["One Value per Tag", "A Quorum Has Each Answer"];
 }
 
 impl<V: Data> Observer<Abd<V>> for Watch {
     fn observe(&mut self, step: &Step<'_, Abd<V>>, nodes: Nodes<'_, Abd<V>>) -> Result<(), Violation> {
         let Place::Node(id) = step.place else { return Ok(()) };
-        one_value_per_tag(id, step.what.effects(), &mut || nodes.iter())
+        one_value_per_tag(id, step.what.effects(), &mut || nodes.iter())?;
+        let What::Handled { input, effects, .. } = &step.what else { return Ok(()) };
+        quorum_has_the_answer(input, effects, &mut || nodes.iter())
     }
 }
 
@@ -37,6 +39,36 @@ pub fn one_value_per_tag<'a, V: Data, I: Iterator<Item = (NodeId, &'a Abd<V>)>>(
             let story =
                 format!("under the tag {tag} of key {key}, {id} has {ours:?} and {other} has {theirs:?}");
             return Err(Violation::new(Watch::PROPERTIES[0], story));
+        }
+    }
+    Ok(())
+}
+
+/// Checks that a write quorum has the tag of a call that is answered in this step, or a greater one. Otherwise a later call could miss
+/// it, even if none does in this run. `servers` are all that are up; the others count as having it.
+///
+/// # Errors
+/// Names the call, and how many servers have its tag.
+pub fn quorum_has_the_answer<'a, V: Data, I: Iterator<Item = (NodeId, &'a Abd<V>)>>(
+    input: &Input<Abd<V>>,
+    effects: &[Effect<Abd<V>>],
+    servers: &mut impl FnMut() -> I,
+) -> Result<(), Violation> {
+    let (Input::Request(_, Request::Read { key } | Request::Write { key, .. })
+    | Input::Message(_, AbdMessage::Value { key, .. } | AbdMessage::Stored { key, .. })) = input
+    else {
+        return Ok(());
+    };
+    for effect in effects {
+        let Effect::Event(AbdEvent::Answered { call, tag }) = effect else { continue };
+        let Some((_, Abd { config, .. })) = servers().next() else { continue };
+        let lack = servers().filter(|(_, server)| server.copy(*key).tag < *tag).count();
+        let (have, needed) = (config.members.len().saturating_sub(lack), config.write_quorum);
+        if have < needed {
+            let story = format!(
+                "{call} is answered with the tag {tag} of key {key}, which is at {have} of the {needed} servers that it needs"
+            );
+            return Err(Violation::new(Watch::PROPERTIES[1], story));
         }
     }
     Ok(())

@@ -9,15 +9,17 @@ use alloc::{
 use synod_protocol::{Data, NodeId, Nodes, Violation};
 use synod_vector_clock::{Dot, VersionVector};
 
-use super::{Dynamo, DynamoEvent, Sibling, Versions};
+use super::{Body, Context, Dynamo, DynamoEvent, Sibling, Versions};
 use crate::{CallId, Key};
 
 /// Some disk has each acknowledged put, unless a write whose client had read it has replaced it, or W disks were lost.
 pub const NO_WRITE_IS_LOST: &str = "No Write Is Lost";
-/// Once a server has forgotten a tombstone, no server has a version that it replaced.
+/// W disks have each acknowledged write that nothing has replaced, less one for each disk that was lost (§4.5).
+pub const WRITES_HAVE_W_COPIES: &str = "Writes Have W Copies";
+/// Once a census allows a tombstone to be forgotten, no server has a version that it replaced.
 pub const DELETED_STAYS_DELETED: &str = "Deleted Stays Deleted";
 /// Where [`Config::reads_are_fresh`](super::Config::reads_are_fresh), a get returns each put that was acknowledged before it
-/// began, unless that put is replaced.
+/// began, unless that put is replaced. Its context has each such delete.
 pub const READS_ARE_FRESH: &str = "Reads Are Fresh";
 
 /// Remembers what clients were promised, for a simulation and for a model checker.
@@ -27,7 +29,7 @@ pub struct Ledger {
     current: BTreeMap<(Key, CallId), Write>,
     /// The others. A late copy of their request may still make a version.
     replaced: BTreeSet<CallId>,
-    /// For each key, the versions whose tombstones some server has forgotten.
+    /// For each key, the versions whose tombstones may be forgotten.
     buried: BTreeMap<Key, VersionVector>,
 }
 
@@ -65,6 +67,13 @@ impl Ledger {
         }
     }
 
+    /// Notes a message that some server sends. A `Forget` counts from here on, because it may arrive at any time.
+    pub fn note_sent<V>(&mut self, body: &Body<V>) {
+        if let Body::Forget { key, seen } = body {
+            self.buried.entry(*key).or_default().join(seen);
+        }
+    }
+
     /// Notes that a client was told that its write is done.
     pub fn acknowledge(&mut self, key: Key, call: CallId) {
         self.current.entry((key, call)).and_modify(|write| write.is_acknowledged = true);
@@ -76,10 +85,12 @@ impl Ledger {
 
     /// The puts that a get of this key should return if it begins now.
     pub fn due(&self, key: Key) -> Vec<CallId> {
-        self.of(key)
-            .filter(|(_, write)| write.is_acknowledged && !write.is_delete)
-            .map(|(call, _)| call)
-            .collect()
+        self.acknowledged(key).filter(|(_, write)| !write.is_delete).map(|(call, _)| call).collect()
+    }
+
+    /// The deletes that a get of this key should see if it begins now.
+    pub fn due_deletes(&self, key: Key) -> Vec<CallId> {
+        self.acknowledged(key).filter(|(_, write)| write.is_delete).map(|(call, _)| call).collect()
     }
 
     /// Checks [`READS_ARE_FRESH`] for a get of which `due` was said when it began.
@@ -88,15 +99,19 @@ impl Ledger {
     /// Names a put that the get has missed.
     pub fn check_get<V>(&self, get: CallId, due: &[CallId], found: &[Sibling<V>]) -> Result<(), Violation> {
         let is_missed = |put: &&CallId| !self.replaced.contains(put) && found.iter().all(|it| it.by != **put);
-        due.iter().find(is_missed).map_or(Ok(()), |put| {
-            Err(Violation::new(
-                READS_ARE_FRESH,
-                format!("the get {get} misses {put}, which was acknowledged before"),
-            ))
-        })
+        fresh(get, due.iter().find(is_missed))
     }
 
-    /// Checks [`NO_WRITE_IS_LOST`] and [`DELETED_STAYS_DELETED`] for a key, of which `held` has the versions on all disks.
+    /// Checks [`READS_ARE_FRESH`] for the deletes that were due. A get returns no tombstones, so only its context shows them.
+    ///
+    /// # Errors
+    /// Names a delete that the get has missed.
+    pub fn check_deletes(&self, get: CallId, due: &[CallId], context: &Context) -> Result<(), Violation> {
+        let is_unseen = |delete: &Write| !delete.dots.iter().any(|dot| context.seen.contains(*dot));
+        fresh(get, due.iter().find(|call| self.current.get(&(context.key, **call)).is_some_and(is_unseen)))
+    }
+
+    /// Checks [`NO_WRITE_IS_LOST`], [`WRITES_HAVE_W_COPIES`] and [`DELETED_STAYS_DELETED`] for a key, of which `held` has the versions on all disks.
     ///
     /// # Errors
     /// Names the write that is lost or back.
@@ -107,23 +122,35 @@ impl Ledger {
         write_quorum: usize,
     ) -> Result<(), Violation> {
         let all = || held.iter().flat_map(|(server, versions)| versions.dotted().map(move |it| (server, it)));
-        for (call, _) in
-            self.of(key).filter(|(_, write)| write.is_acknowledged && write.disks_lost < write_quorum)
-        {
-            if all().all(|(_, (_, sibling))| sibling.by != call) {
+        for (call, write) in self.acknowledged(key).filter(|(_, write)| write.disks_lost < write_quorum) {
+            let copies =
+                held.iter().filter(|(_, versions)| versions.values().any(|it| it.by == call)).count();
+            if copies == 0 {
                 let story = format!(
                     "{call} of key {key} was acknowledged, nobody has replaced it, and no disk has it"
                 );
                 return Err(Violation::new(NO_WRITE_IS_LOST, story));
             }
+            let due = write_quorum - write.disks_lost;
+            if copies < due {
+                let story = format!(
+                    "{call} of key {key} was acknowledged, and is on {copies} of the {due} disks that it needs"
+                );
+                return Err(Violation::new(WRITES_HAVE_W_COPIES, story));
+            }
         }
         let Some(buried) = self.buried.get(&key) else { return Ok(()) };
         let back = all().find(|(_, (dot, sibling))| sibling.value.is_some() && buried.contains(*dot));
         back.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
-            let story =
-                format!("{server} has the value that {by} put in key {key}, and its tombstone is forgotten");
+            let story = format!(
+                "{server} has the value that {by} put in key {key}, and its tombstone may be forgotten"
+            );
             Err(Violation::new(DELETED_STAYS_DELETED, story))
         })
+    }
+
+    fn acknowledged(&self, key: Key) -> impl Iterator<Item = (CallId, &Write)> {
+        self.of(key).filter(|(_, write)| write.is_acknowledged)
     }
 
     fn of(&self, key: Key) -> impl Iterator<Item = (CallId, &Write)> {
@@ -140,6 +167,15 @@ impl Ledger {
             self.replaced.insert(call);
         }
     }
+}
+
+fn fresh(get: CallId, missed: Option<&CallId>) -> Result<(), Violation> {
+    missed.map_or(Ok(()), |write| {
+        Err(Violation::new(
+            READS_ARE_FRESH,
+            format!("the get {get} misses {write}, which was acknowledged before"),
+        ))
+    })
 }
 
 /// Says what is left to do among the servers that are up: homes of a key differ, a hint is not at its home, or a tombstone is not

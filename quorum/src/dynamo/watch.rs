@@ -3,7 +3,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::{Answer, ClientId, Data, Effect, NodeId, Nodes, Observer, Place, Step, Violation, What};
 
-use super::{Dynamo, Record, Request, Response, Sibling, Versions, invariants::Ledger};
+use super::{Body, Context, Dynamo, Record, Request, Response, Sibling, Versions, invariants::Ledger};
 use crate::{CallId, Key};
 
 /// Watches each step of a run.
@@ -12,8 +12,8 @@ pub struct Watch<V> {
     ledger: Ledger,
     /// The versions of each key at each server. A server that is down counts with all that it wrote, until its boot shows what is left.
     held: BTreeMap<Key, BTreeMap<NodeId, Versions<V>>>,
-    /// The open call of each client: its number, its key, and the puts that it should see if it is a get.
-    open: BTreeMap<ClientId, (u64, Key, Vec<CallId>)>,
+    /// The open call of each client: its number, its key, and the puts and the deletes that it should see if it is a get.
+    open: BTreeMap<ClientId, (u64, Key, [Vec<CallId>; 2])>,
     write_quorum: usize,
     reads_are_fresh: bool,
     has_lost_disk: bool,
@@ -53,7 +53,8 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
             (What::Called { caller, request, .. }, _) => {
                 let (Request::Get { key } | Request::Put { key, .. }) = **request;
                 if self.open.get(&caller.client).is_none_or(|(number, ..)| *number < caller.number) {
-                    self.open.insert(caller.client, (caller.number, key, self.ledger.due(key)));
+                    let due = [self.ledger.due(key), self.ledger.due_deletes(key)];
+                    self.open.insert(caller.client, (caller.number, key, due));
                 }
                 Ok(())
             }
@@ -88,8 +89,14 @@ impl<V: Data> Watch<V> {
     fn did(&mut self, id: NodeId, effect: &Effect<Dynamo<V>>) -> Result<(), Violation> {
         match effect {
             Effect::Event(event) => self.ledger.note(event),
-            Effect::Reply(caller, Answer::Done(Response::Found { siblings, .. })) => {
-                return self.found((*caller).into(), siblings);
+            Effect::Reply(caller, Answer::Done(Response::Found { siblings, context })) => {
+                return self.found((*caller).into(), siblings, context);
+            }
+            Effect::Send(_, message) => {
+                self.ledger.note_sent(&message.body);
+                if let Body::Forget { key, .. } = message.body {
+                    return self.check(key);
+                }
             }
             Effect::Persist(Record::Kept { key, entry, .. }) => {
                 self.held.entry(*key).or_default().insert(id, entry.versions.clone());
@@ -105,13 +112,19 @@ impl<V: Data> Watch<V> {
     }
 
     /// A get is judged when its answer is made, so an answer that is lost on its way counts, too.
-    fn found(&mut self, get: CallId, siblings: &[Sibling<V>]) -> Result<(), Violation> {
-        let Some((.., due)) = self.open.get(&get.client).filter(|(number, ..)| *number == get.number) else {
+    fn found(&mut self, get: CallId, siblings: &[Sibling<V>], context: &Context) -> Result<(), Violation> {
+        let Some((.., [puts, deletes])) =
+            self.open.get(&get.client).filter(|(number, ..)| *number == get.number)
+        else {
             return Ok(());
         };
-        let fresh = self.ledger.check_get(get, due, siblings);
+        let fresh = self.ledger.check_get(get, puts, siblings);
         self.stale_gets += u64::from(fresh.is_err());
-        if self.reads_are_fresh && !self.has_lost_disk { fresh } else { Ok(()) }
+        if self.reads_are_fresh && !self.has_lost_disk {
+            fresh.and(self.ledger.check_deletes(get, deletes, context))
+        } else {
+            Ok(())
+        }
     }
 
     fn check_all(&self) -> Result<(), Violation> {

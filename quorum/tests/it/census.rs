@@ -3,7 +3,7 @@ use synod_protocol::{
     Answer, Message as _, NodeId,
     by_hand::{Cluster, Envelope},
 };
-use synod_quorum::dynamo::{Config, Context, Dynamo, DynamoMessage, Request, Response, Timer, Watch};
+use synod_quorum::dynamo::{Body, Config, Context, Dynamo, DynamoMessage, Request, Response, Timer, Watch};
 
 type Servers = Cluster<Dynamo<char>, Watch<char>>;
 type Late = Vec<Envelope<DynamoMessage<char>>>;
@@ -105,4 +105,18 @@ fn two_servers_that_begin_the_same_era_both_end_their_census() {
     cluster.deliver_if(|it| it.message.kind() != "Forget");
     assert_eq!(hold(&mut cluster, "Forget").len(), 2 * 3);
     assert!(cluster.ids().all(|id| cluster.disk(id).era == 1));
+}
+
+#[test]
+#[should_panic(expected = "Deleted Stays Deleted violated: n2 has the value")]
+fn the_watch_sees_a_wrong_census_before_any_tombstone_is_forgotten() {
+    let mut cluster = Servers::with(Config::new((1..=3).map(NodeId)), 3, |_| Ok(()));
+    put(&mut cluster, 1, Some('a'), None);
+    cluster.deliver();
+    let (_, context) = get(&mut cluster, 1);
+    put(&mut cluster, 1, None, Some(context));
+    cluster.fire(1, Timer::Collect);
+    for from in 1..=3 {
+        cluster.hand(from, 1, DynamoMessage { era: 1, body: Body::Dead([0].into()) });
+    }
 }

@@ -1,7 +1,9 @@
 //! Dynamo. The sections are those of DeCandia et al. 2007.
-use synod_protocol::{Answer, Caller, Message as _, NodeId, Nodes, by_hand};
+use synod_protocol::{Answer, Caller, ClientId, Message as _, NodeId, Nodes, by_hand};
+use synod_quorum::CallId;
 use synod_quorum::dynamo::{
-    Config, Context, Dynamo, Refusal, Request, Response, Timer, Watch, Writer, invariants::disagreement,
+    Config, Context, Dynamo, Refusal, Request, Response, Timer, Watch, Writer,
+    invariants::{Ledger, READS_ARE_FRESH, WRITES_HAVE_W_COPIES, disagreement},
 };
 use synod_vector_clock::VersionVector;
 
@@ -78,6 +80,14 @@ impl Store {
             self.cluster.node(*id).versions(0).values().map(|it| it.value.unwrap_or('-')).collect()
         };
         self.ring.iter().map(of).collect()
+    }
+
+    /// A ledger of all events so far, in which the latest call is acknowledged.
+    fn ledger(&self) -> Ledger {
+        let mut ledger = Ledger::default();
+        self.cluster.events().iter().for_each(|(_, event)| ledger.note(event));
+        ledger.acknowledge(0, CallId { client: ClientId(self.clients), number: 1 });
+        ledger
     }
 
     fn disagreement(&self) -> Option<String> {
@@ -324,4 +334,29 @@ fn settings_that_make_no_sense_are_refused_and_quorums_need_not_meet() {
     let fresh =
         [apart, config(3), config(5), Config { sloppy: false, ..config(5) }].map(|it| it.reads_are_fresh());
     assert_eq!(fresh, [false, true, false, true]);
+}
+
+/// §4.5
+#[test]
+fn the_ledger_sees_a_put_with_fewer_than_w_copies_before_any_disk_is_lost() {
+    let mut store = Store::new(config(3));
+    assert!(store.put(0, Some('a'), None));
+    let (mut ledger, versions) = (store.ledger(), store.cluster.node(1).versions(0));
+    let held = [(NodeId(1), &versions), (NodeId(2), &versions)];
+    assert_eq!(ledger.check_key(0, &held, 2), Ok(()));
+    assert!(ledger.check_key(0, &held[..1], 2).is_err_and(|it| it.property == WRITES_HAVE_W_COPIES));
+    ledger.lose_disk();
+    assert_eq!(ledger.check_key(0, &held[..1], 2), Ok(()));
+}
+
+#[test]
+fn the_ledger_sees_a_get_that_misses_an_acknowledged_delete() {
+    let mut store = Store::new(config(3));
+    assert!(store.put(0, Some('a'), None));
+    let (_, before) = store.get(0);
+    assert!(store.put(0, None, Some(before.clone())));
+    let (ledger, get) = (store.ledger(), CallId { client: ClientId(99), number: 1 });
+    let due = ledger.due_deletes(0);
+    assert_eq!(ledger.check_deletes(get, &due, &store.get(0).1), Ok(()));
+    assert!(ledger.check_deletes(get, &due, &before).is_err_and(|it| it.property == READS_ARE_FRESH));
 }
