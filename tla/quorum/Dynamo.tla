@@ -190,16 +190,24 @@ OwnPlace(s, key) == {[home |-> IF s \in Homes(key) THEN s ELSE RangeOf(key).firs
 EpochFor(s, entry) == IF entry.epoch = 0 THEN disk[s].epochs + 1 ELSE entry.epoch
 Writer(s, epoch) == <<s, disk[s].number, epoch>>
 
-Write(s, call) ==
+\* A home takes a later name only after it has collected the key. So a write may leave the earlier name out of its client's context,
+\* unless its server still has that name.
+Retired(s, call) ==
+    LET known == VersionsAt(s, call.key).seen
+    IN  {d \in call.seen : /\ d.writer[1] \in Homes(call.key)
+                           /\ \A e \in known : e.writer # d.writer
+                           /\ \E e \in call.seen \cup known : e.writer[1] = d.writer[1] /\ e.writer[2] = d.writer[2] /\ e.writer[3] > d.writer[3]}
+
+Write(s, call) == \E seen \in {call.seen, call.seen \ Retired(s, call)} :
     LET old == EntryAt(s, call.key)
         epoch == EpochFor(s, old)
         own == {d \in old.versions.seen : d.writer = Writer(s, epoch)}
         dot == [writer |-> Writer(s, epoch), n |-> IF own = {} THEN 1 ELSE (CHOOSE d \in own : TRUE).n + 1]
-        live == {v \in old.versions.live : ~Covers(call.seen, v.dot)} \cup {[dot |-> dot, by |-> call.id, val |-> call.val]}
+        live == {v \in old.versions.live : ~Covers(seen, v.dot)} \cup {[dot |-> dot, by |-> call.id, val |-> call.val]}
         new == [key |-> call.key, epoch |-> epoch,
-                versions |-> [live |-> live, seen |-> Latest(old.versions.seen \cup call.seen \cup {dot})],
+                versions |-> [live |-> live, seen |-> Latest(old.versions.seen \cup seen \cup {dot})],
                 hintFor |-> IF s \in Homes(call.key) THEN {} ELSE Homes(call.key)]
-        gone == {w.id : w \in {x \in ledger.current : x.key = call.key /\ Covers(call.seen, x.dot)}}
+        gone == {w.id : w \in {x \in ledger.current : x.key = call.key /\ Covers(seen, x.dot)}}
         made == IF call.val = {} \/ call.id \in ledger.replaced THEN {} ELSE {[id |-> call.id, key |-> call.key, dot |-> dot]}
     IN  /\ s \in Homes(call.key) \/ Sloppy
         /\ IsNew(s, call)

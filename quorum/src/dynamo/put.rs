@@ -1,8 +1,9 @@
 //! Puts and deletes (§4.4, §4.5): one server makes the version, and W keep it before the client is answered.
+use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use synod_protocol::{Caller, Data, Effects, NodeId};
-use synod_vector_clock::{ClockError, Dot};
+use synod_vector_clock::{ClockError, Dot, VersionVector};
 
 use super::{Context, Dynamo, DynamoEvent, Entry, Record, Refusal, Response, Sibling, Writer, calls::Work};
 use crate::{CallId, Key};
@@ -64,11 +65,11 @@ impl<V: Data> Dynamo<V> {
         }
         let (mut entry, homes) = (self.entry(key), self.homes(key));
         let is_stand_in = !homes.contains(&self.id);
+        let seen = context.map(|context| without_retired(&context.seen, &entry, &homes)).unwrap_or_default();
         if is_stand_in {
             entry.hint_for.extend(homes);
         }
-        let (is_delete, seen) =
-            (value.is_none(), context.map(|context| context.seen.clone()).unwrap_or_default());
+        let is_delete = value.is_none();
         let made = self.name(&mut entry).and_then(|writer| {
             entry.versions.write(writer.into(), &seen, Sibling { by: call, value }).map_err(|error| {
                 match error {
@@ -134,4 +135,20 @@ impl<V: Data> Dynamo<V> {
             self.close(id, out);
         }
     }
+}
+
+/// A client's context without the names that homes have retired, unless the entry still has them.
+///
+/// A home takes a later name for a key on the same disk only after it has collected the key, so no value of the earlier name is left to be
+/// replaced. If old contexts brought such names back, the key's context would grow with each collection.
+fn without_retired<V: Data>(seen: &VersionVector, entry: &Entry<V>, homes: &[NodeId]) -> VersionVector {
+    let known = entry.versions.context();
+    let writers: Vec<Writer> = seen.iter().chain(known.iter()).map(|(name, _)| name.into()).collect();
+    let is_retired = |old: Writer| {
+        let is_later =
+            |new: &Writer| (new.server, new.disk) == (old.server, old.disk) && new.epoch > old.epoch;
+        homes.contains(&old.server) && writers.iter().any(is_later)
+    };
+    let kept = seen.iter().filter(|(name, _)| known.get(*name) > 0 || !is_retired((*name).into()));
+    VersionVector::of(kept).unwrap_or_else(|_| seen.clone())
 }

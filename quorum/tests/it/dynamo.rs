@@ -297,6 +297,44 @@ fn a_collected_key_can_be_put_again_with_an_old_context() {
     assert_eq!(store.get(1).0, "bc");
 }
 
+/// Each round's first put carries the context from before the last collection.
+#[test]
+fn a_context_does_not_grow_with_the_number_of_collections() {
+    let mut store = Store::new(config(3));
+    let mut old = None;
+    for _ in 0..10 {
+        assert!((0..3).all(|place| store.put(place, Some('a'), old.clone())));
+        let (values, context) = store.get(0);
+        assert_eq!(values, "aaa");
+        assert!(
+            context.seen.iter().count() <= 2 * 3,
+            "each home has its name and the one before: {context:?}"
+        );
+        assert!(store.put(0, None, Some(context.clone())));
+        store.everywhere(Timer::Collect);
+        assert_eq!(store.held(), [""; 3]);
+        old = Some(context);
+    }
+}
+
+/// A stand-in takes a new name while its earlier versions are alive.
+#[test]
+fn a_put_replaces_what_a_stand_in_wrote_under_an_earlier_name() {
+    let mut store = Store::new(config(5));
+    for value in ['a', 'b'] {
+        store.up(&[3, 4]);
+        assert!(store.put(3, Some(value), None));
+        store.up(ALL);
+        store.everywhere(Timer::HandOff);
+    }
+    let (_, both) = store.get(0);
+    store.up(&[3, 4]);
+    assert!(store.put(3, Some('c'), Some(both)));
+    store.up(ALL);
+    store.everywhere(Timer::HandOff);
+    assert_eq!(store.held(), ["c", "c", "c", "", ""]);
+}
+
 #[test]
 fn a_context_that_no_get_of_the_key_gave_is_refused() {
     let mut store = Store::new(config(3));
