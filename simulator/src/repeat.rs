@@ -7,7 +7,8 @@ use crate::Draws;
 pub type Repeat<N> = fn(&<N as Node>::Request, &ClientCall<N>) -> Option<<N as Node>::Request>;
 
 /// Draws which earlier answer a request repeats: as a rule the latest one of the client itself, as a client that does everything right
-/// would, and in one of three calls any other. A request for which there is no such answer stays as it is.
+/// would, and in one of three calls any other. A request for which there is no such answer stays as it is. Only the latest 1,024
+/// calls of the run are looked at.
 pub fn repeating<N: Node>(
     repeat: Repeat<N>,
     request: N::Request,
@@ -15,8 +16,8 @@ pub fn repeating<N: Node>(
     calls: &[ClientCall<N>],
     draws: &mut Draws,
 ) -> N::Request {
-    let own = calls.iter().rev().filter(|call| call.client == client);
-    let latest = own.filter(|call| call.returned.is_some()).find_map(|call| repeat(&request, call));
+    let mut own = recent(calls).filter(|call| call.client == client);
+    let latest = own.find_map(|call| repeat(&request, call));
     let is_any = draws.chance(1.0 / 3.0);
     match latest {
         Some(latest) if !is_any => latest,
@@ -36,7 +37,7 @@ pub(crate) fn forms<N: Node>(
     calls: &[ClientCall<N>],
 ) -> Vec<N::Request> {
     let mut forms = Vec::new();
-    for call in calls.iter().rev().filter(|call| call.returned.is_some()) {
+    for call in recent(calls) {
         let form = repeat(request, call);
         forms.extend(form.filter(|form| !forms.contains(form)));
         if forms.len() == MOST_FORMS {
@@ -45,6 +46,14 @@ pub(crate) fn forms<N: Node>(
     }
     forms
 }
+
+/// The answered ones among the latest calls, the latest first.
+fn recent<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
+    calls.iter().rev().take(MOST_CALLS).filter(|call| call.returned.is_some())
+}
+
+/// A request that has no place for any answer, such as a read, would otherwise be tried with every call of the run.
+const MOST_CALLS: usize = 1_024;
 
 /// Older answers are not repeated.
 const MOST_FORMS: usize = 16;

@@ -1,4 +1,6 @@
 //! Clients read and write a few registers (`--set load.keys=1`), and are promised that these are linearizable.
+use std::ops::RangeInclusive;
+
 use synod_kv::{Command, Output, Value, operation};
 use synod_linearizability::DataType;
 use synod_protocol::ClientId;
@@ -7,9 +9,6 @@ use synod_simulator::{Draws, KnobError};
 
 use super::AbdNode;
 use crate::{key_value::short, load::Words, promise::Promise};
-
-/// A load has at most so many keys. Dynamo's trace spec is told the homes of each.
-pub(crate) const MOST_KEYS: u64 = 100;
 
 /// The workload of the clients.
 #[derive(Clone, Copy, Debug)]
@@ -30,7 +29,9 @@ impl Mix {
             match name.as_str() {
                 "keys" => mix.keys = keys(value)?,
                 "reads" => mix.reads = percent(name, value)?,
-                "writers" => mix.writers = number(name, value, 0, "a number of clients, from 0 to 100")?,
+                "writers" => {
+                    mix.writers = number(name, value, 0..=100, "a number of clients, from 0 to 100")?
+                }
                 _ => return Err(KnobError::Load { name: name.clone(), known: "keys, reads and writers" }),
             }
         }
@@ -48,15 +49,15 @@ impl Mix {
 }
 
 pub(crate) fn keys(value: &str) -> Result<u64, KnobError> {
-    number("keys", value, 1, "a number of keys from 1 to 100")
+    number("keys", value, 1..=1_000_000_000, "a number of keys from 1 to 1000000000")
 }
 
 pub(crate) fn percent(name: &str, value: &str) -> Result<u64, KnobError> {
-    number(name, value.trim_end_matches('%'), 0, "a share from 0 to 100")
+    number(name, value.trim_end_matches('%'), 0..=100, "a share from 0 to 100")
 }
 
-fn number(name: &str, value: &str, least: u64, due: &'static str) -> Result<u64, KnobError> {
-    let number = value.parse().ok().filter(|number| (least..=MOST_KEYS).contains(number));
+fn number(name: &str, value: &str, range: RangeInclusive<u64>, due: &'static str) -> Result<u64, KnobError> {
+    let number = value.parse().ok().filter(|number| range.contains(number));
     number.ok_or_else(|| KnobError::Value { name: format!("load.{name}"), value: value.to_owned(), due })
 }
 

@@ -12,10 +12,7 @@ use synod_vector_clock::{Dot, VersionVector};
 
 use super::{Dynamo, DynamoNode};
 use crate::{
-    abd::{
-        clients::MOST_KEYS,
-        conform::{id, maybe, parts, set},
-    },
+    abd::conform::{id, maybe, parts, set},
     conform::{Conforms, Done, are_all, names},
 };
 
@@ -27,21 +24,7 @@ impl Conforms for Dynamo {
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {
-        let mut ranges = BTreeMap::<Vec<String>, Vec<Key>>::new();
-        for (ring, key) in config.ring().iter().flat_map(|ring| (0..MOST_KEYS).map(move |key| (ring, key))) {
-            let homes = ring.preference(key).take(config.replicas).map(NodeId::to_string);
-            ranges.entry(homes.collect()).or_default().push(key);
-        }
-        let ranges = ranges.into_iter().map(|(homes, keys)| {
-            json!({ "first": homes.first(), "homes": set(homes.iter().map(|home| json!(home))), "keys": set(keys.into_iter().map(Json::from)) })
-        });
-        vec![
-            ("Server", json!(names(nodes))),
-            ("Ranges", ranges.collect()),
-            ("R", json!(config.read_quorum)),
-            ("W", json!(config.write_quorum)),
-            ("Sloppy", json!(config.sloppy)),
-        ]
+        constants(config, nodes, 0..100)
     }
 
     fn actions(done: &Done<'_, DynamoNode>) -> Vec<(usize, Json)> {
@@ -72,6 +55,27 @@ impl Conforms for Dynamo {
     fn post(view: &View) -> Json {
         json!({ "keys": view.keys, "hints": view.hints, "calls": view.calls, "era": view.era })
     }
+}
+
+/// The spec has no ring, and is told the homes of these keys.
+fn constants(config: &Config, nodes: u32, keys: impl IntoIterator<Item = Key>) -> Vec<(&'static str, Json)> {
+    let mut ranges = BTreeMap::<Vec<String>, Vec<Key>>::new();
+    if let Ok(ring) = config.ring() {
+        for key in keys {
+            let homes = ring.preference(key).take(config.replicas).map(NodeId::to_string);
+            ranges.entry(homes.collect()).or_default().push(key);
+        }
+    }
+    let ranges = ranges.into_iter().map(|(homes, keys)| {
+        json!({ "first": homes.first(), "homes": set(homes.iter().map(|home| json!(home))), "keys": set(keys.into_iter().map(Json::from)) })
+    });
+    vec![
+        ("Server", json!(names(nodes))),
+        ("Ranges", ranges.collect()),
+        ("R", json!(config.read_quorum)),
+        ("W", json!(config.write_quorum)),
+        ("Sloppy", json!(config.sloppy)),
+    ]
 }
 
 fn arguments(
