@@ -18,6 +18,7 @@ use synod_telemetry::trace_file::Header;
 use crate::{
     Verdict,
     holdings::{Change, Holdings},
+    legend::Legend,
     opening::Opening,
     recording::{Kind, Packet, Recording, Step},
     rows::Cell,
@@ -54,6 +55,7 @@ struct Head<'a> {
     /// The row of the step that broke a property; -1: no step did.
     broken_at: i64,
     lecture: bool,
+    legend: Legend,
     /// The nodes that were cut off by hand: from which row, until which one if that has ended, and who.
     cuts: Vec<(i64, Option<i64>, &'a [NodeId])>,
     snapshots: Vec<SnapshotRows<'a>>,
@@ -150,6 +152,7 @@ pub(crate) fn document(
         left_out: left_out.as_deref(),
         broken_at: verdict.step(recording).map_or(-1, row),
         lecture: teaching.is_lecture,
+        legend: Legend::of(recording),
         cuts: teaching.cuts.iter().map(|cut| (row(cut.start), cut.end.map(row), &cut.nodes[..])).collect(),
         before: before.into_iter().map(|view| cut.views.place(view)).collect(),
     };

@@ -45,6 +45,12 @@ pub trait Interpreter: Debug {
         Vec::new()
     }
 
+    /// Says whether the step that was interpreted last shows what a lecture is about. The film of a lecture opens at the first such step
+    /// that has a caption.
+    fn opens_lecture(&mut self) -> bool {
+        false
+    }
+
     /// What the node holds after the step that was interpreted last; no rows if that is not known. With `None`, the film draws the lists
     /// in the node's view.
     fn holds(&mut self) -> Option<Vec<Row>> {

@@ -16,14 +16,14 @@ pub(crate) struct Opening {
     pub why: String,
 }
 
-/// The step that broke a property; else a snapshot of the whole system; else, in a lecture, the cause of what follows; else the first change
-/// of leader, or of whoever leads a transaction; else the first node that can do nothing until another one speaks; else what
+/// The step that broke a property; else a snapshot of the whole system; else, in a lecture, its subject or the cause of what follows; else
+/// the first change of leader, or of whoever leads a transaction; else the first node that can do nothing until another one speaks; else what
 /// happened least often.
 pub(crate) fn opening(recording: &Recording, broken_at: Option<usize>, is_lecture: bool) -> Opening {
     if let Some(step) = broken_at {
         return Opening { step, why: "the violation".to_owned() };
     }
-    let cause = if is_lecture { cause(recording) } else { None };
+    let cause = if is_lecture { subject(recording).or_else(|| cause(recording)) } else { None };
     recording
         .first_snapshot()
         .or(cause)
@@ -60,6 +60,12 @@ fn change_of_leader(recording: &Recording) -> Option<Opening> {
         }
     }
     None
+}
+
+/// The step that the algorithm has chosen for its lecture.
+fn subject(recording: &Recording) -> Option<Opening> {
+    let step = recording.subject?;
+    Some(Opening { step, why: format!("“{}”", recording.captions.get(&step)?) })
 }
 
 /// The first crash or partition.

@@ -100,6 +100,9 @@ impl Reading {
         // All nodes note the same when the run begins.
         if let Some(caption) = caption.filter(|_| step.at.0 > 0) {
             recording.caption(place, &format!("{node}: {caption}"));
+            if self.interpreter.as_mut().is_some_and(|interpreter| interpreter.opens_lecture()) {
+                recording.subject.get_or_insert(place);
+            }
         }
         if self.has_rows && self.has_gap {
             return Ok(());

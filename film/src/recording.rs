@@ -145,6 +145,8 @@ pub(crate) struct Recording {
     pub holdings: Holdings,
     /// The captions of the steps that are worth a word, by their places.
     pub captions: BTreeMap<usize, String>,
+    /// The place of the first step that shows what a lecture on this algorithm is about.
+    pub subject: Option<usize>,
     pub calls: Calls,
     pub snapshots: Snapshots,
     /// Caches: the place of each view, what each state of a node shows by itself, and the name of each message.

@@ -21,7 +21,8 @@ pub(crate) struct Cut {
 }
 
 impl Film {
-    /// Makes the film one for a lecture hall: it opens at the first crash or partition, and its captions and rows are large.
+    /// Makes the film one for a lecture hall: it opens at the step that [its interpreter names](crate::Interpreter::opens_lecture), or else
+    /// at the first crash or partition, and its captions and rows are large.
     #[must_use]
     pub fn for_a_lecture(mut self) -> Film {
         self.teaching.is_lecture = true;

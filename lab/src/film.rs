@@ -89,6 +89,13 @@ pub trait Captions<N: Node> {
         let _ = step;
         Vec::new()
     }
+
+    /// Says whether this step shows what a lecture is about. The lecture's film opens at the first such step that has a caption, and
+    /// otherwise at the first crash or partition.
+    fn opens_lecture(&self, step: &Step<'_, N>) -> bool {
+        let _ = step;
+        false
+    }
 }
 
 /// Captions that need nothing but the event or the request itself.
@@ -137,6 +144,7 @@ struct Typed<A: Simulated> {
     rows: Vec<Row>,
     /// The marks that the last step adds to snapshots.
     snapshots: Vec<InSnapshot>,
+    opens_lecture: bool,
 }
 
 impl<A: Simulated> fmt::Debug for Typed<A> {
@@ -171,6 +179,7 @@ impl<A: Simulated> Interpreter for Typed<A> {
         if let Some(captions) = &mut self.captions {
             captions.note(id, &step);
             self.snapshots = captions.snapshots(&step);
+            self.opens_lecture = captions.opens_lecture(&step);
         }
         let mut captions = Vec::new();
         for effect in step.what.effects() {
@@ -203,6 +212,10 @@ impl<A: Simulated> Interpreter for Typed<A> {
 
     fn snapshots(&mut self) -> Vec<InSnapshot> {
         mem::take(&mut self.snapshots)
+    }
+
+    fn opens_lecture(&mut self) -> bool {
+        mem::take(&mut self.opens_lecture)
     }
 
     fn holds(&mut self) -> Option<Vec<Row>> {
@@ -245,6 +258,7 @@ impl<A: Simulated> Typed<A> {
             caption: None,
             rows: Vec::new(),
             snapshots: Vec::new(),
+            opens_lecture: false,
         }
     }
 

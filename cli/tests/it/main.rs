@@ -19,6 +19,7 @@ mod films;
 #[cfg(feature = "spec")]
 mod spec;
 mod lecture;
+mod lecture_films;
 mod chain;
 mod raft;
 mod stories;

@@ -178,7 +178,7 @@ function offerFilters() {
   const lives = new Set(film.lives.flatMap((all) => all.map(({ start }) => start)));
   const { crashed, ended, booted, wiped, fault, called, returned, gaveUp, gap } = KIND;
   const isOf = (...kinds) => (step) => kinds.includes(steps.kind[step]);
-  offer('change of a role or term', (step) => lives.has(step));
+  if (film.roles.size || film.epochs.size) offer('change of a band', (step) => lives.has(step));
   // In a spec, crashes and calls are actions as all others.
   if (!film.spec) {
     offer('crash, start or fault', isOf(crashed, ended, booted, wiped, fault, gap));
@@ -317,12 +317,14 @@ function introduce() {
   $('next-caption').hidden = !film.captions.length;
   $('caption').hidden = !film.captions.length && !stageAround();
   $('holds').hidden = holdings.isEmpty;
+  for (const kind of $('holds').querySelectorAll('summary span')) kind.hidden = !film.legend.cells.includes(kind.className);
+  const bands = film.legend.bands.map((band) => `${band} `).join('');
   if (film.spec) {
-    $('legend').textContent = 'Actions of a specification, one after the other from left to right; each ● is one, in the lane of the node that takes it. A full band leads, a hatched one wants to. An arrow leads from the action that '
+    $('legend').textContent = `Actions of a specification, one after the other from left to right; each ● is one, in the lane of the node that takes it. ${bands}An arrow leads from the action that `
       + 'left a message to the one that handles it. Click a band for the last action that changed it, an arrow for what the message says. Drag to move, Ctrl and the wheel to zoom.';
     return;
   }
-  $('legend').textContent = 'Time runs from left to right. A full band leads, a hatched one wants to, a framed one waits for another node; each term has its colour. ● a step, ▲ starts, ✗ crashes. '
+  $('legend').textContent = `Time runs from left to right. ${bands}● a step, ▲ starts, ✗ crashes. `
     + (film.snapshots.length ? 'A violet line crosses each band where that node records its state, and the thick green arrows were in flight across it. ' : '')
     + 'A dashed arrow does not arrive: ✗ is lost, ‖ cut off. Click a band for a node’s state, an arrow for what it says. Drag to move, Ctrl and the wheel to zoom.';
 }

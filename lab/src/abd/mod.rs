@@ -19,7 +19,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     ConfirmedReads,
-    film::{Captions, Holds, Plain},
+    film::{Captions, Holds},
     load::{Load, Words},
     promise::Promise,
     simulated::{Invariants, Simulated, Usual},
@@ -143,7 +143,7 @@ impl Simulated for Abd {
     }
 
     fn captions() -> Option<Box<dyn Captions<AbdNode>>> {
-        Some(Box::new(Plain { event: Self::caption, request: |request| Some(Self::ask(request)) }))
+        Some(Box::new(rows::Words))
     }
 
     fn holds() -> Option<Box<dyn Holds<AbdNode>>> {

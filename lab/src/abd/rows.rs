@@ -1,19 +1,22 @@
-//! The rows of a server, for films and the stage: its copies with their tags, and who has answered the calls that it runs.
-use synod_quorum::abd::{Phase, Running};
+//! The rows and captions of a server, for films and the stage: its copies with their tags, and who has answered the calls that it runs.
+use synod_protocol::{Effect, NodeId, Step};
+use synod_quorum::abd::{AbdEvent, Phase, Request, Running};
 
-use super::AbdNode;
+use super::{Abd, AbdNode};
 use crate::{
-    film::{Cell, Row, Status},
+    Simulated as _,
+    film::{Captions, Cell, MOST_CELLS, Row, Status},
     key_value::short,
 };
 
 pub(super) fn copies(node: &AbdNode) -> Vec<Row> {
-    let copies = node
-        .disk()
-        .copies
-        .iter()
-        .map(|(key, copy)| Cell::new(format!("{}={copy}", short::name(*key)), Status::Held));
-    vec![Row::new("copies", copies.collect()), Row::new("quorums", node.running().map(quorum).collect())]
+    let copies = &node.disk().copies;
+    let last: Vec<_> = copies.iter().rev().take(MOST_CELLS).collect();
+    let cells = last.into_iter().rev().map(|(key, copy)| format!("{}={copy}", short::name(*key)));
+    vec![
+        Row::list("copies", cells).out_of(copies.len()),
+        Row::new("quorums", node.running().map(quorum).collect()),
+    ]
 }
 
 /// `write back x: n1 n3`
@@ -25,4 +28,25 @@ fn quorum(running: &Running<i64>) -> Cell {
     };
     let heard: Vec<_> = running.heard.iter().map(ToString::to_string).collect();
     Cell::new(format!("{phase} {}: {}", short::name(running.key), heard.join(" ")), Status::Held)
+}
+
+/// The words of diagrams serve as captions, too.
+#[derive(Debug)]
+pub(super) struct Words;
+
+impl Captions<AbdNode> for Words {
+    fn event(&mut self, _: NodeId, _: &Step<'_, AbdNode>, event: &AbdEvent) -> Option<String> {
+        Abd::caption(event)
+    }
+
+    fn request(&self, request: &Request<i64>) -> Option<String> {
+        Some(Abd::ask(request))
+    }
+
+    /// A read writes back a value that its own server did not have.
+    fn opens_lecture(&self, step: &Step<'_, AbdNode>) -> bool {
+        step.what.effects().windows(2).any(|pair| {
+            matches!(pair, [Effect::Event(AbdEvent::WritesBack { .. }), Effect::Event(AbdEvent::StoredOwn { tag, had, .. })] if had < tag)
+        })
+    }
 }

@@ -1,28 +1,44 @@
 //! The rows and captions of a server, for films and the stage: the siblings of its keys, and its hints with the homes that they are for.
-use synod_protocol::{NodeId, Step};
-use synod_quorum::dynamo::{DynamoEvent, Request, Response};
+use synod_protocol::{Effect, NodeId, Step};
+use synod_quorum::{
+    Key,
+    dynamo::{DynamoEvent, Request, Response},
+};
 
 use super::{Dynamo, DynamoNode};
 use crate::{
     Simulated as _,
-    film::{Captions, Row},
+    film::{Captions, MOST_CELLS, Row},
     key_value::short,
 };
 
 pub(super) fn versions(node: &DynamoNode) -> Vec<Row> {
-    let (mut own, mut hints) = (Vec::new(), Vec::new());
-    for (key, entry) in &node.disk().entries {
-        let name = short::name(*key);
+    let (entries, hints) = (&node.disk().entries, node.hints());
+    let own = entries.keys().filter(|key| !hints.contains(key));
+    vec![
+        row(node, "home of", own, entries.len() - hints.len()),
+        row(node, "hints", hints.iter(), hints.len()),
+    ]
+}
+
+/// The versions of the last of so many keys. Each earlier key counts as one cell, so that a step costs no more where there are many.
+fn row<'a>(
+    node: &DynamoNode,
+    title: &str,
+    keys: impl DoubleEndedIterator<Item = &'a Key>,
+    all: usize,
+) -> Row {
+    let last: Vec<_> = keys.rev().take(MOST_CELLS).collect();
+    let mut cells = Vec::new();
+    for key in last.iter().rev() {
+        let (name, entry) = (short::name(**key), &node.disk().entries[key]);
         let homes: Vec<_> = entry.hint_for.iter().map(ToString::to_string).collect();
         for sibling in entry.versions.values() {
             let version = sibling.value.map_or(format!("{name} deleted"), |value| format!("{name}={value}"));
-            match homes.is_empty() {
-                true => own.push(version),
-                false => hints.push(format!("{version} for {}", homes.join(" "))),
-            }
+            cells.push(if homes.is_empty() { version } else { format!("{version} for {}", homes.join(" ")) });
         }
     }
-    vec![Row::list("home of", own), Row::list("hints", hints)]
+    Row::list(title, &cells).out_of(cells.len() + all - last.len())
 }
 
 /// The words of diagrams serve as captions, too.
@@ -40,5 +56,12 @@ impl Captions<DynamoNode> for Words {
 
     fn response(&self, response: &Response<i64>) -> Option<String> {
         Some(Dynamo::say(response))
+    }
+
+    /// A stand-in takes a put.
+    fn opens_lecture(&self, step: &Step<'_, DynamoNode>) -> bool {
+        let stands_in =
+            |effect| matches!(effect, &Effect::Event(DynamoEvent::Stored { stands_in_for: Some(_), .. }));
+        step.what.effects().iter().any(stands_in)
     }
 }

@@ -1,0 +1,66 @@
+//! Where the film of a lecture opens, and what its legend names.
+use std::fs;
+
+use flate2::read::GzDecoder;
+use serde_json::{Value, json};
+
+use crate::{folder, synod};
+
+/// The data of the page, as `film/src/document.rs` describes it.
+fn film(test: &str, name: &str) -> Value {
+    const BASE64: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let here = folder(&format!("{test}-{name}"));
+    synod(&here, &format!("run {name} --lecture --files none --html film.html"));
+    let page = fs::read_to_string(here.join("film.html")).expect("it was written");
+    let (_, data) = page.split_once("id=\"data\">").expect("it has data");
+    let digits: Vec<_> =
+        data.bytes().map_while(|letter| BASE64.iter().position(|it| *it == letter)).collect();
+    let bytes = digits.chunks(4).flat_map(|four| {
+        (1..four.len()).map(move |at| (four[at - 1] << (2 * at) | four[at] >> (6 - 2 * at)) as u8)
+    });
+    serde_json::from_reader(GzDecoder::new(&bytes.collect::<Vec<_>>()[..])).expect("it is packed JSON")
+}
+
+/// Why the film opens where it does, and the cells that each node has there.
+fn opening(name: &str) -> (Value, Vec<String>) {
+    let film = film("opening", name);
+    let list = |list: &Value| list.as_array().expect("a list").clone();
+    let number = |number: &Value| number.as_u64().expect("a number") as usize;
+    let mut held = vec![String::new(); number(&film[0]["nodes"])];
+    for change in list(&film[7]).iter().filter(|change| change[0].as_i64() <= film[0]["opens"].as_i64()) {
+        let slots = list(&change[2]).into_iter().flat_map(|row| list(&row[2]));
+        let cells: Vec<_> = slots.filter_map(|slot| film[6][number(&slot)][0][0].as_str()).collect();
+        held[number(&change[1])] = cells.join(", ");
+    }
+    (film[0]["why"].clone(), held)
+}
+
+#[test]
+fn the_lecture_on_abd_opens_at_the_write_back() {
+    let (why, held) = opening("abd");
+    assert_eq!(why, "“n2: WRITES BACK 1.c1”");
+    assert_eq!(held, ["x=1 (1.c1), store x: n1, write back x: n1", "x=1 (1.c1), write back x: n2", ""]);
+}
+
+#[test]
+fn the_lecture_on_dynamo_opens_at_the_first_hint() {
+    let (why, held) = opening("dynamo");
+    assert_eq!(why, "“n2: STANDS IN for n4: keeps a hint of x”");
+    assert_eq!(held, ["", "x=5 for n4, x=3 for n4", "x=5, x=3", "", ""]);
+}
+
+#[test]
+fn a_legend_names_only_what_its_algorithm_has() {
+    let legend = |name| film("legend", name)[0]["legend"].clone();
+    assert_eq!(legend("abd"), json!({ "bands": [], "cells": [] }));
+    assert_eq!(
+        legend("dynamo"),
+        json!({ "bands": ["A framed band waits for another node: “stand-in”."], "cells": [] })
+    );
+    let bands = [
+        "A full band leads: “leader”.",
+        "A hatched band is in transition: “pre candidate”, “candidate”.",
+        "The end of a band’s label gives its colour: “term 0”.",
+    ];
+    assert_eq!(legend("raft"), json!({ "bands": bands, "cells": ["committed", "pending"] }));
+}
