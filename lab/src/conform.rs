@@ -46,6 +46,16 @@ pub trait Conforms: Simulated {
         vec![("Server", json!(names(nodes)))]
     }
 
+    /// The same for a spec whose constants also depend on the run, such as on the keys that it uses.
+    fn constants_of_run(
+        config: &ConfigOf<Self>,
+        nodes: u32,
+        actions: &[(u64, Json)],
+    ) -> Vec<(&'static str, Json)> {
+        let _ = actions;
+        Self::constants(config, nodes)
+    }
+
     /// What a step did, in the spec's words: actions, each with the place of the effect that tells it, in the order
     /// of the effects.
     ///

@@ -46,7 +46,8 @@ pub trait Simulated: Algorithm {
 
     /// For calls that need an earlier answer, such as a write that names the token that a lock gave out: puts the answer of an earlier
     /// call into a request. It returns `None` if the request has no place for that answer. A client then repeats its own latest answer as a
-    /// rule, and sometimes an older one or that of another client, as one does who was away for long.
+    /// rule, and sometimes an older one or that of another client, as one does who was away for long. Only the latest 1,024 calls
+    /// of the run are searched for answers.
     ///
     /// ```
     /// # use synod_lab::{ClientCall, Repeat, protocol::*};
@@ -119,7 +120,8 @@ pub trait Simulated: Algorithm {
         false
     }
 
-    /// How long a sweep waits after the heal for calls to take effect.
+    /// How long a sweep waits after the heal for calls to take effect. To come to agree, a cluster has this time once for every eight
+    /// of its nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
     // ── Which faults ──

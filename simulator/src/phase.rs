@@ -147,7 +147,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// Brings back the nodes that the cluster had to do without, because only now can all agree. A node that is gone for good
     /// stays away.
     fn heal_the_others(&mut self, core: &[NodeId]) {
-        self.phase = Phase::Converging { until: self.now.after(self.config.liveness.within) };
+        self.phase = Phase::Converging { until: self.now.after(self.converges_within()) };
         self.links.cuts = Cuts::none(self.config.nodes);
         let is_back = |id: &NodeId| !core.contains(id) && !self.servers[place(*id)].has_ended;
         let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_back).collect();
@@ -155,6 +155,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             self.heal_nodes(&others, "healed too");
         }
         self.check_convergence();
+    }
+
+    /// The time of the liveness goal, once for every eight nodes. A node that gossips with one peer at a time needs longer in a larger cluster.
+    fn converges_within(&self) -> Duration {
+        self.config.liveness.within.saturating_mul(self.config.nodes.div_ceil(8))
     }
 
     /// Ends the run if nothing is wrong with the nodes together, or if the time to come to that is over.
@@ -168,7 +173,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
                 return;
             }
-            let within = self.config.liveness.within;
+            let within = self.converges_within();
             self.stream
                 .fail(Violation::new(CONVERGENCE, format!("{within:?} after all were healed, {wrong}")));
         }

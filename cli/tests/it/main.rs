@@ -18,6 +18,7 @@ mod conform;
 mod films;
 #[cfg(feature = "spec")]
 mod spec;
+mod large_dynamo;
 mod lecture;
 mod lecture_films;
 mod chain;

@@ -68,8 +68,9 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
         }
         actions.add(&step);
     }
-    let constants = A::constants(&config, nodes);
-    Ok(Recorded { nodes, constants, actions: actions.finish(), left_out_from })
+    let actions = actions.finish();
+    let constants = A::constants_of_run(&config, nodes, &actions);
+    Ok(Recorded { nodes, constants, actions, left_out_from })
 }
 
 fn node_config<A: Simulated>(header: &Header) -> Result<ConfigOf<A>, RecordedError> {

@@ -1,6 +1,6 @@
 //! Turns the steps of a server into actions of its spec, as `tla/quorum/DynamoTrace.tla` reads them. Each action is told with
 //! all that it wrote, sent and answered. A message that answers nothing is an action of its own, `Send`.
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, Message as _, NodeId};
@@ -25,6 +25,11 @@ impl Conforms for Dynamo {
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {
         constants(config, nodes, 0..100)
+    }
+
+    fn constants_of_run(config: &Config, nodes: u32, actions: &[(u64, Json)]) -> Vec<(&'static str, Json)> {
+        let called = actions.iter().filter_map(|(_, action)| action["call"]["key"].as_u64());
+        constants(config, nodes, (0..100).chain(called).collect::<BTreeSet<_>>())
     }
 
     fn actions(done: &Done<'_, DynamoNode>) -> Vec<(usize, Json)> {
