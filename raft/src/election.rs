@@ -87,7 +87,7 @@ impl<S: StateMachine> Server<S> {
         self.role = Role::Candidate { granted: BTreeSet::from([self.id]) };
         out.set_timer(Timer::Election, self.back_off());
         for peer in self.other_voters() {
-            self.send(peer, request(self.log().last()), out);
+            self.send(peer, request(self.log().last()).with_disk(self.disk), out);
         }
         self.count_votes(out);
     }
@@ -127,14 +127,16 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// A server that lost its disk may stand in one term twice, so a vote counts only for the disk that asked (`rejoin.rs`).
     pub(crate) fn on_request_vote_reply(
         &mut self,
         from: NodeId,
         term: Term,
+        disk: u64,
         granted: bool,
         out: &mut Effects<Self>,
     ) {
-        if matches!(self.role, Role::Candidate { .. }) {
+        if matches!(self.role, Role::Candidate { .. }) && disk == self.disk {
             self.on_vote(from, term, granted, out);
         }
     }
@@ -194,6 +196,7 @@ impl<S: StateMachine> Server<S> {
         term: Term,
         last_log: LastLog,
         is_successor: bool,
+        disk: u64,
         out: &mut Effects<Self>,
     ) {
         let current_term = self.current_term();
@@ -221,7 +224,7 @@ impl<S: StateMachine> Server<S> {
                 out.set_timer(Timer::Election, self.back_off());
             }
         }
-        self.send(from, Body::RequestVoteReply { granted }, out);
+        self.send(from, Body::vote_reply(disk, granted), out);
     }
 
     /// The first reason to refuse a vote, for who watches: the server voted for that other candidate, or hears that leader, or it

@@ -29,6 +29,8 @@ pub enum Body<C> {
     },
     /// Invoked by candidates to gather votes (§5.2).
     RequestVote(LastLog),
+    /// The term ties a vote to its request. RequestVote is never sent early, so it leaves only when its term is durable, and its
+    /// sender does not stand in that term again with the same disk. With another disk it may: see [`Body::RequestVoteWithDisk`].
     RequestVoteReply {
         granted: bool,
     },
@@ -92,6 +94,19 @@ pub enum Body<C> {
         disk: u64,
         floor: Index,
     },
+    /// The [`Body::RequestVote`] of a server whose disk was replaced `disk` times. The server may have stood in this term with an
+    /// earlier disk and an older log, and votes for that log may still be on their way.
+    RequestVoteWithDisk {
+        disk: u64,
+        last_log: LastLog,
+        is_successor: bool,
+    },
+    /// The term and the disk tie this vote to its request. A [`Body::RequestVoteReply`] answers a request of disk 0.
+    RequestVoteWithDiskReply {
+        /// The disk of the request, given back.
+        disk: u64,
+        granted: bool,
+    },
 }
 
 impl<C> Body<C> {
@@ -108,6 +123,25 @@ impl<C> Body<C> {
         match campaign {
             1 => Body::PreVoteReply { granted },
             _ => Body::PreVoteAgainReply { campaign, granted },
+        }
+    }
+
+    /// This request for a vote, as a candidate with that disk sends it. A server's first disk is 0.
+    pub(crate) fn with_disk(self, disk: u64) -> Self {
+        let is_successor = matches!(self, Body::RequestVoteAsSuccessor(_));
+        match self {
+            Body::RequestVote(last_log) | Body::RequestVoteAsSuccessor(last_log) if disk > 0 => {
+                Body::RequestVoteWithDisk { disk, last_log, is_successor }
+            }
+            request => request,
+        }
+    }
+
+    /// The answer to a candidate with that disk.
+    pub(crate) fn vote_reply(disk: u64, granted: bool) -> Self {
+        match disk {
+            0 => Body::RequestVoteReply { granted },
+            _ => Body::RequestVoteWithDiskReply { disk, granted },
         }
     }
 }
@@ -160,8 +194,10 @@ impl<C: Data> Message for RaftMessage<C> {
         match &self.body {
             Body::PreVote(_) | Body::PreVoteAgain { .. } => "PreVote",
             Body::PreVoteReply { .. } | Body::PreVoteAgainReply { .. } => "PreVoteReply",
-            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) => "RequestVote",
-            Body::RequestVoteReply { .. } => "RequestVoteReply",
+            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { .. } => {
+                "RequestVote"
+            }
+            Body::RequestVoteReply { .. } | Body::RequestVoteWithDiskReply { .. } => "RequestVoteReply",
             Body::AppendEntries(_) => "AppendEntries",
             Body::AppendEntriesReply { .. } => "AppendEntriesReply",
             Body::Heartbeat { .. } => "Heartbeat",

@@ -162,8 +162,8 @@ impl<S: StateMachine> Node for Server<S> {
             Body::PreVoteAgainReply { campaign, granted } => {
                 self.on_pre_vote_reply(from, term, *campaign, *granted, out);
             }
-            Body::RequestVote(last_log) => self.on_request_vote(from, term, *last_log, false, out),
-            Body::RequestVoteReply { granted } => self.on_request_vote_reply(from, term, *granted, out),
+            Body::RequestVote(last_log) => self.on_request_vote(from, term, *last_log, false, 0, out),
+            Body::RequestVoteReply { granted } => self.on_request_vote_reply(from, term, 0, *granted, out),
             Body::AppendEntries(append) => self.on_append_entries(from, term, append, out),
             Body::AppendEntriesReply { round, outcome } => {
                 self.on_append_entries_reply(from, term, *round, *outcome, out);
@@ -176,7 +176,9 @@ impl<S: StateMachine> Node for Server<S> {
                 self.on_install_snapshot_reply(from, term, *index, *end, *received, out);
             }
             Body::TimeoutNow => self.on_timeout_now(term, out),
-            Body::RequestVoteAsSuccessor(last_log) => self.on_request_vote(from, term, *last_log, true, out),
+            Body::RequestVoteAsSuccessor(last_log) => {
+                self.on_request_vote(from, term, *last_log, true, 0, out)
+            }
             Body::ReadIndex { caller, command } => self.on_read_index(from, *caller, command, out),
             Body::ReadIndexReply { caller, command, committed } => {
                 self.on_read_index_reply(from, term, *caller, command, *committed, out);
@@ -184,6 +186,12 @@ impl<S: StateMachine> Node for Server<S> {
             Body::Join { disk } => self.on_join(from, *disk, out),
             // This server is not blank, so it was admitted before.
             Body::Admit { .. } => {}
+            Body::RequestVoteWithDisk { disk, last_log, is_successor } => {
+                self.on_request_vote(from, term, *last_log, *is_successor, *disk, out);
+            }
+            Body::RequestVoteWithDiskReply { disk, granted } => {
+                self.on_request_vote_reply(from, term, *disk, *granted, out);
+            }
         }
     }
 

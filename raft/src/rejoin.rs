@@ -9,6 +9,11 @@
 //!    lacks any of it is less up-to-date than the floor, and gets no vote.
 //! 2. A candidate that got a vote of the old disk lacks the floor. By Leader Completeness it cannot win a later term than the floor's,
 //!    so that a second vote in such a term makes no second leader. In the floor's own term, no candidate has the floor.
+//! 3. The server may itself have been that candidate. It is then admitted in an earlier term, gets the floor, and may stand in the same
+//!    term again. Votes for its old log must not help the new one, or 2. would be false. So its requests name its disk, and it counts
+//!    only votes that give this disk back.
+//! 4. The server never *leads* a term twice. Had it won a term with the old disk, no leader of an earlier term could commit the floor.
+//!    So the term is enough to tie a reply to a leadership.
 //!
 //! Deviation: the dissertation (§3.8) has such a server come back under a new name, by a change of members. That works here too.
 use synod_protocol::{Effects, NodeId, StateMachine};

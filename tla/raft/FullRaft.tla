@@ -14,11 +14,12 @@
 (*   RaftSnapshots      compaction and InstallSnapshot                     *)
 (*   RaftSessions       sessions that expire                               *)
 (*                                                                         *)
-(* FullX is the X of CoreRaft with what these add. Seven definitions are   *)
+(* FullX is the X of CoreRaft with what these add. Nine definitions are    *)
 (* used inside the actions of Raft.tla, so every cfg must replace them:    *)
 (*                                                                         *)
 (*   NotLeading <- FullNotLeading      IsQuorum    <- FullIsQuorum         *)
 (*   IsUpToDate <- FullIsUpToDate      IsOnAQuorum <- FullIsOnAQuorum      *)
+(*   VoteReply  <- FullVoteReply       RequestVote <- FullRequestVote      *)
 (*                                                                         *)
 (* and AppendEntries, AppendReply and AfterReply, as RaftReads.tla says.   *)
 (***************************************************************************)
@@ -30,7 +31,6 @@ FullUpdateTerm(s, t)               == UpdateTerm(s, t) /\ NothingBeyond(s)
 FullForgetLeader(s)                == ForgetLeader(s) /\ NothingBeyond(s)
 FullStartPreVote(s)                == MayCampaign(s) /\ StartPreVote(s) /\ NothingBeyond(s)
 FullHandlePreVoteRequest(s, m)     == HandlePreVoteRequest(s, m) /\ NothingBeyond(s)
-FullHandleVoteReply(s, m)          == CoreHandleVoteReply(s, m) /\ NothingBeyond(s)
 FullStepDown(s)                    == StepDown(s) /\ NothingBeyond(s)
 FullHandleAppendEntriesReply(s, m) == HandleAppendEntriesReply(s, m) /\ NothingBeyond(s)
 
@@ -48,6 +48,10 @@ FullHandleRequestVoteRequest(s, m) ==
     /\ HandleRequestVoteRequest(s, m)
     /\ promises' = IF votedFor'[s] # votedFor[s] /\ "successor" \notin DOMAIN m THEN AfterPromisesOf(s) ELSE promises
     /\ UNCHANGED <<fresh, snapshot, disk, relayed>> /\ Writes(s)
+
+FullHandleVoteReply(s, m) ==
+    /\ m.type = "RequestVoteReply" => AnswersThisDisk(s, m)
+    /\ CoreHandleVoteReply(s, m) /\ NothingBeyond(s)
 
 FullBecomeLeader(s) ==
     /\ BecomeLeader(s)

@@ -15,6 +15,9 @@ LastChangeAmongKnown(entries) ==
     LET found == {k \in changesAt \cup {Len(entries)} : k >= 1 /\ k <= Len(entries) /\ entries[k].call = "members"}
     IN  IF found = {} THEN 0 ELSE CHOOSE k \in found : \A j \in found : j <= k
 
+\* Replaces NamedDisk. In a trace of an earlier version no campaign names its disk, and its records say `disk |-> 0`.
+NamedDiskInTrace(s) == IF "disk" \in DOMAIN Ev THEN Ev.disk ELSE disk[s].number
+
 \* A message that waits for its sender's disk cannot be received.
 Arrived  == Received /\ HasLeft(Ev.m)
 Takes(s) == Arrived /\ ~IsBlank(s)

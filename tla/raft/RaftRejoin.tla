@@ -6,9 +6,11 @@
 (* on their way. So it is blank, and says nothing but Join. The leader     *)
 (* appends an entry, commits it without that server, and admits it. From   *)
 (* then on the server votes as if that entry, its floor, were in its log.  *)
+(* It may stand again in a term in which it stood with the lost disk, so a *)
+(* vote counts only for the disk that asked for it.                        *)
 (* The argument is in raft/src/rejoin.rs.                                  *)
 (***************************************************************************)
-EXTENDS RaftMembers
+EXTENDS RaftMembers, TLC
 
 ReachesFloor(s, term, index) == IF term = disk[s].floor.term THEN index >= disk[s].floor.index
                                                              ELSE term > disk[s].floor.term
@@ -19,6 +21,22 @@ FullIsUpToDate(s, m) == /\ IF m.lastTerm = LastTerm(s) THEN m.lastIndex >= LastI
 
 \* A candidate votes for itself, so its own log must reach its floor.
 MayCampaign(s) == ~IsBlank(s) /\ ReachesFloor(s, LastTerm(s), LastIndex(s)) /\ IsEligible(s)
+
+\* Requests for votes, and the votes, name the candidate's disk unless it is the first.
+NamedDisk(s)   == disk[s].number
+WithDisk(m, d) == IF d = 0 THEN m ELSE m @@ [disk |-> d]
+DiskIn(m)      == IF "disk" \in DOMAIN m THEN m.disk ELSE 0
+
+\* Replaces RequestVote.
+FullRequestVote(s, t) ==
+    WithDisk([type |-> "RequestVote", term |-> t, from |-> s, lastTerm |-> LastTerm(s), lastIndex |-> LastIndex(s)], NamedDisk(s))
+
+\* Replaces VoteReply.
+FullVoteReply(s, m, granted) ==
+    WithDisk([type |-> m.type \o "Reply", term |-> currentTerm[s], from |-> s, to |-> m.from, granted |-> granted], DiskIn(m))
+
+\* The vote m is for this candidacy, and not for one of a lost disk in the same term.
+AnswersThisDisk(s, m) == DiskIn(m) = DiskIn(RequestVote(s, m.term))
 
 Wipe(s) == BootsFrom(s, [term |-> 0, vote |-> Nil, log |-> <<>>, snapshot |-> NoSnapshot,
                          disk |-> [number |-> disk[s].number + 1, floor |-> NoFloor]])

@@ -25,8 +25,7 @@ HandleTimeoutNow(s, m) ==
     /\ role' = [role EXCEPT ![s] = "candidate"]
     /\ leader' = [leader EXCEPT ![s] = Nil]
     /\ votes' = [votes EXCEPT ![s] = {s}]
-    /\ Send({[type |-> "RequestVote", term |-> currentTerm[s] + 1, from |-> s,
-              lastTerm |-> LastTerm(s), lastIndex |-> LastIndex(s), successor |-> TRUE]})
+    /\ Send({RequestVote(s, currentTerm[s] + 1) @@ [successor |-> TRUE]})
     /\ UNCHANGED <<log, commitIndex, leadership, ghosts>>
     /\ NothingBeyond(s)
 

@@ -133,7 +133,9 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             Body::AppendEntries(append) => append.entries.iter().filter_map(call).collect(),
             Body::ReadIndexReply { caller, .. } => vec![Story::call(caller.client, caller.number)],
             Body::InstallSnapshot(chunk) => vec![snapshot(from, to, chunk.head.last.last_log_index)],
-            Body::RequestVoteAsSuccessor(_) => self.election(from, message.term).into_iter().collect(),
+            Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { is_successor: true, .. } => {
+                self.election(from, message.term).into_iter().collect()
+            }
             Body::Join { disk } => vec![admission(from, *disk)],
             _ => Vec::new(),
         }
@@ -166,7 +168,9 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
     fn question(&self, message: &RaftMessage<Command>) -> Option<&'static str> {
         match &message.body {
             Body::PreVote(_) | Body::PreVoteAgain { .. } => Some("pre-vote"),
-            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) => Some("vote"),
+            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { .. } => {
+                Some("vote")
+            }
             Body::AppendEntries(append) if !append.entries.is_empty() => Some("append"),
             _ => None,
         }

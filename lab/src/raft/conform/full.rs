@@ -1,10 +1,12 @@
 //! Turns the steps of the whole Raft into actions of its spec, as `tla/raft/FullRaftTrace.tla` reads them.
+use std::collections::BTreeMap;
+
 use serde_json::{Value as Json, json};
 use synod_kv::{Output, Store};
 use synod_protocol::{Caller, Effect, Event, Input, NodeId, StateMachine};
 use synod_raft::{
-    AsServer, Body, Entry, Payload, Persistent, RaftEvent, Refusal, Request, Response, RoleName, Settings,
-    Status,
+    AsServer, Body, Entry, Payload, Persistent, RaftEvent, RaftMessage, Refusal, Request, Response, RoleName,
+    Settings, Status,
 };
 
 use super::{
@@ -115,8 +117,32 @@ impl Conforms for FullRaft {
     }
 
     fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
-        with_first_calls(actions)
+        with_first_calls(with_unnamed_disks(actions))
     }
+}
+
+/// In a trace of an earlier version, a server with a replaced disk asks for votes as if it had its first one. This marks such a
+/// campaign and the votes that it counts, so that the spec expects no disk in them.
+fn with_unnamed_disks(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    // For each server that has lost a disk, this says whether its latest campaign named none.
+    let mut is_unnamed = BTreeMap::new();
+    for (_, action) in &mut actions {
+        if action["action"] == "Wipe" {
+            is_unnamed.insert(action["node"].to_string(), false);
+        }
+        let stands = action["action"] == "StartElection" || action["action"] == "HandleTimeoutNow";
+        if (stands || action["action"] == "HandleVoteReply")
+            && let Some(is_unnamed) = is_unnamed.get_mut(&action["node"].to_string())
+        {
+            if stands {
+                *is_unnamed = action.get("disk").is_none();
+            }
+            if *is_unnamed {
+                action["disk"] = json!(0);
+            }
+        }
+    }
+    actions
 }
 
 /// A server notes no event when it takes a read or its index, so these actions are recognised by the input.
@@ -158,8 +184,16 @@ fn of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
     Some(match *event {
         // The messages that follow say what was sent.
         RaftEvent::SentHeartbeat { .. } => return None,
-        RaftEvent::BecameCandidate { .. } if matches!(body, Some(Body::TimeoutNow)) => {
-            json!({ "action": "HandleTimeoutNow" })
+        RaftEvent::BecameCandidate { .. } => {
+            let action = if matches!(body, Some(Body::TimeoutNow)) { "HandleTimeoutNow" } else { action };
+            let named = done.effects.iter().find_map(|effect| match effect {
+                Effect::Send(_, RaftMessage { body: Body::RequestVoteWithDisk { disk, .. }, .. }) => {
+                    Some(disk)
+                }
+                _ => None,
+            });
+            named
+                .map_or_else(|| json!({ "action": action }), |disk| json!({ "action": action, "disk": disk }))
         }
         RaftEvent::PreVoted { why, .. } | RaftEvent::Voted { why, .. } if why.0 == Some(Refusal::Lease) => {
             json!({ "action": "RefuseForLease" })

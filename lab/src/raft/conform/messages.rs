@@ -14,15 +14,20 @@ pub(super) fn message_of(
 ) -> Json {
     let to = to.to_string();
     let mut json = match &message.body {
-        Body::PreVote(last) | Body::PreVoteAgain { last_log: last, .. } | Body::RequestVote(last) => {
+        Body::PreVote(last)
+        | Body::PreVoteAgain { last_log: last, .. }
+        | Body::RequestVote(last)
+        | Body::RequestVoteWithDisk { last_log: last, is_successor: false, .. } => {
             json!({ "lastTerm": last.last_log_term.0, "lastIndex": last.last_log_index.0 })
         }
-        Body::RequestVoteAsSuccessor(last) => {
+        Body::RequestVoteAsSuccessor(last)
+        | Body::RequestVoteWithDisk { last_log: last, is_successor: true, .. } => {
             json!({ "lastTerm": last.last_log_term.0, "lastIndex": last.last_log_index.0, "successor": true })
         }
         Body::PreVoteReply { granted }
         | Body::PreVoteAgainReply { granted, .. }
-        | Body::RequestVoteReply { granted } => json!({ "granted": granted, "to": to }),
+        | Body::RequestVoteReply { granted }
+        | Body::RequestVoteWithDiskReply { granted, .. } => json!({ "granted": granted, "to": to }),
         Body::AppendEntries(append) => json!({
             "prev": append.prev_log_index.0,
             "prevTerm": append.prev_log_term.0,
@@ -65,6 +70,10 @@ pub(super) fn message_of(
         Body::Join { disk } => json!({ "disk": disk }),
         Body::Admit { disk, floor } => json!({ "disk": disk, "floor": floor.0, "to": to }),
     };
+    if let Body::RequestVoteWithDisk { disk, .. } | Body::RequestVoteWithDiskReply { disk, .. } = message.body
+    {
+        json["disk"] = json!(disk);
+    }
     json["type"] = json!(message.kind());
     json["term"] = json!(message.term.0);
     json["from"] = json!(from.to_string());

@@ -86,6 +86,8 @@ fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> V
         Body::ReadIndexReply { caller, command, committed },
         Body::Join { disk: c },
         Body::Admit { disk: c, floor: index },
+        Body::RequestVoteWithDisk { disk: c, last_log: committed, is_successor: a == b },
+        Body::RequestVoteWithDiskReply { disk: c, granted: a != b },
     ]
 }
 

@@ -1,8 +1,9 @@
 //! A server whose disk was replaced joins anew, and makes up for what it forgot.
-use synod_raft::{Body, Index, RoleName, Timer};
+use synod_protocol::Message;
+use synod_raft::{Body, Index, Request, RoleName, Term, Timer};
 
 use super::servers::*;
-use crate::cluster::put;
+use crate::cluster::{Wire, n, put};
 
 #[track_caller]
 fn check_n3_rejoins(cluster: &mut Servers, leader: u32) {
@@ -127,4 +128,113 @@ fn a_removed_server_with_a_new_disk_revives_no_old_members() {
     let change = cluster.ask(1, members(&[1, 3, 4], &[]));
     check_n3_rejoins(&mut cluster, 1);
     cluster.check_told(change, &[CHANGED]);
+}
+
+/// Delivers the messages among these servers, and loses all others.
+fn among(cluster: &mut Servers, ids: &[u32]) {
+    cluster.deliver_if(|it| ids.contains(&it.from.0) && ids.contains(&it.to.0));
+    cluster.network.clear();
+}
+
+/// The server wins its pre-vote, and its requests for votes are on their way.
+fn stand(cluster: &mut Servers, id: u32) {
+    for follower in 1..=5 {
+        if cluster.is_armed(follower, Timer::LeaderContact) {
+            cluster.fire(follower, Timer::LeaderContact);
+        }
+    }
+    cluster.fire(id, Timer::Election);
+    cluster.deliver_if(|it| it.message.kind().starts_with("PreVote"));
+}
+
+/// n2 has stood in term 2, has lost its disk, and is back in term 1. Returns n3's vote for it, which is late. n3 is cut off.
+fn with_a_vote_for_a_lost_disk() -> (Servers, Wire) {
+    let mut cluster = led(5, usual);
+    stand(&mut cluster, 2);
+    cluster.deliver_link(2, 3);
+    let late = cluster.hold_back(3, 2);
+    assert_eq!((late.term, &late.body), (Term(2), &Body::RequestVoteReply { granted: true }));
+    cluster.network.clear();
+    cluster.isolate(3);
+    cluster.replace_disk(2);
+    (0..2).for_each(|_| cluster.settle(1));
+    assert!(cluster.node(2).has_joined());
+    (cluster, late)
+}
+
+/// n3 has forgotten its vote, and gives another one to n5. With the late vote, n2 and n5 would both lead term 2.
+#[test]
+fn a_vote_for_a_lost_disk_does_not_count_for_the_new_one() {
+    let (mut cluster, late) = with_a_vote_for_a_lost_disk();
+    cluster.replace_disk(3);
+    cluster.heal();
+    check_n3_rejoins(&mut cluster, 1);
+    stand(&mut cluster, 5);
+    let requests_of_n5 = std::mem::take(&mut cluster.network);
+    stand(&mut cluster, 2);
+    cluster.0.hand(3, 2, late);
+    among(&mut cluster, &[2, 4]);
+    cluster.network = requests_of_n5;
+    among(&mut cluster, &[1, 3, 5]);
+    let roles = [2, 5].map(|id| (cluster.node(id).role_name(), cluster.node(id).current_term()));
+    assert_eq!(roles, [(RoleName::Candidate, Term(2)), (RoleName::Leader, Term(2))]);
+}
+
+/// One lost disk is enough to do harm. After a change of members, the late vote alone would elect n2, before its term is durable.
+/// n2 would send an entry of term 2 early, crash, and help n1 to commit a write of term 1 at the same index. n3 would then win with
+/// the later entry, and overwrite the write.
+#[test]
+fn a_vote_for_a_lost_disk_lets_no_entry_leave_before_its_term_is_durable() {
+    let (mut cluster, late) = with_a_vote_for_a_lost_disk();
+    cluster.check(1, members(&[1, 2, 3], &[]), CHANGED);
+    cluster.heal();
+    cluster.slow_disk(2);
+    cluster.ask(1, Request::TransferLeadership(n(2)));
+    cluster.deliver_link(1, 2);
+    cluster.0.hand(3, 2, late);
+    among(&mut cluster, &[2, 3]);
+
+    cluster.reboot(2);
+    cluster.isolate(3);
+    cluster.fire(1, Timer::Transfer);
+    let write = cluster.ask(1, put(0, 5));
+    deliver_and_sync(&mut cluster, 2);
+    cluster.check_told(write, &[DONE]);
+
+    cluster.crash(1);
+    cluster.heal();
+    for candidate in [3, 2] {
+        cluster.elect(candidate);
+        deliver_and_sync(&mut cluster, 2);
+    }
+    let read = cluster.read(2);
+    deliver_and_sync(&mut cluster, 2);
+    cluster.check_told(read, &[value(5)]);
+}
+
+fn deliver_and_sync(cluster: &mut Servers, slow: u32) {
+    cluster.sync(slow);
+    while !cluster.network.is_empty() {
+        cluster.deliver();
+        cluster.sync(slow);
+    }
+}
+
+/// The voters are bound by n1's lease, so they must still learn that a successor asks.
+#[test]
+fn each_request_of_a_new_disk_names_it() {
+    let mut cluster = led(3, |it| it.lease_drift_ppm = Some(0));
+    cluster.replace_disk(3);
+    check_n3_rejoins(&mut cluster, 1);
+    cluster.ask(1, Request::TransferLeadership(n(3)));
+    cluster.deliver();
+    assert_eq!(cluster.leader(), Some(3));
+
+    cluster.resign(3);
+    cluster.pass_ms(150);
+    stand(&mut cluster, 3);
+    cluster.network.clear();
+    cluster.fire(3, Timer::AskAgain);
+    cluster.deliver();
+    assert_eq!(cluster.leader(), Some(3));
 }
