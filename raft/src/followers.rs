@@ -87,12 +87,14 @@ pub(crate) struct Progress {
     pub(crate) in_flight: VecDeque<(Index, usize)>,
     /// A heartbeat interval began with something in flight, and nothing was acknowledged since.
     pub(crate) stalled: bool,
-    /// It answered since the last check of the quorum.
+    /// It answered since the last check of the quorum. For a learner, a request to make it a voter resets this too.
     pub(crate) heard: bool,
     /// The latest round that it confirmed.
     pub(crate) round: u64,
     /// The snapshot that it is being sent, because the leader has dropped what it lacks.
     pub(crate) sending: Option<Sending>,
+    /// What it lacked when the leader last took a snapshot: parts of the snapshot that it is being sent, and then entries.
+    pub(crate) backlog: (usize, u64),
 }
 
 impl Progress {
@@ -107,6 +109,7 @@ impl Progress {
             heard: false,
             round: 0,
             sending: None,
+            backlog: (0, 0),
         }
     }
 

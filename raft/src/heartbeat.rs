@@ -131,5 +131,6 @@ impl<S: StateMachine> Server<S> {
         progress.confirmed(round);
         self.answer_reads(out);
         self.continue_transfer(from, out);
+        self.continue_change(out);
     }
 }

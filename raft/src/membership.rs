@@ -21,7 +21,7 @@ use crate::{Denial, Index, Members, Payload, RaftEvent, Response, Server, Timer,
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Change {
     /// The new voters get the log first, or nothing could be committed until they have it (dissertation §4.2.1). They have caught up
-    /// when they store `target`: what was committed at most an election timeout ago.
+    /// when they store `target`, which is what was committed at most an election timeout ago, and have answered since then.
     CatchingUp { caller: Caller, wanted: Arc<Members>, target: Index },
     /// Nobody waits for a change that an earlier leader began, until its client asks again.
     InLog { caller: Option<Caller> },
@@ -80,7 +80,14 @@ impl<S: StateMachine> Server<S> {
                 if let Some(timeout) = self.settings.catch_up_timeout {
                     out.set_timer(Timer::CatchUp, timeout..timeout);
                 }
-                let newcomers = leadership.followers.add(wanted.all(), self.id, last_index);
+                let mut newcomers = leadership.followers.add(wanted.all(), self.id, last_index);
+                // A learner may have the whole log and be down, so it has to answer again before it becomes a voter.
+                for &learner in self.members.learners().iter().filter(|learner| wanted.votes(**learner)) {
+                    if let Some(progress) = leadership.followers.get_mut(learner) {
+                        progress.heard = false;
+                        newcomers.push(learner);
+                    }
+                }
                 leadership.change =
                     Some(Change::CatchingUp { caller: from, wanted, target: self.commit_index });
                 for newcomer in newcomers {
@@ -129,10 +136,9 @@ impl<S: StateMachine> Server<S> {
     fn laggard(&self) -> Option<NodeId> {
         let Role::Leader(leadership) = &self.role else { return None };
         let Some(Change::CatchingUp { wanted, target, .. }) = &leadership.change else { return None };
-        let lags = |voter: &NodeId| {
-            !self.members.votes(*voter) && leadership.followers.match_index(*voter) < *target
-        };
-        wanted.voters().iter().copied().find(lags)
+        let is_ready =
+            |voter| leadership.followers.get(voter).is_some_and(|it| it.heard && it.match_index >= *target);
+        wanted.voters().iter().copied().find(|&voter| !self.members.votes(voter) && !is_ready(voter))
     }
 
     /// Spec: RaftMembers!AppendMembers · §6

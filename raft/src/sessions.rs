@@ -60,9 +60,11 @@ impl<S: StateMachine> Server<S> {
     /// Spec: RaftSessions!AppendExpiry · dissertation §6.3
     pub(crate) fn on_session_timeout(&mut self, out: &mut Effects<Self>) {
         self.arm_session_timeout(out);
-        // A new leader may hold an entry of its predecessor that it has not applied. One more would drop sessions too early.
-        let knows_all = self.has_committed_in_its_term() && self.last_applied == self.commit_index;
-        if self.is_leader() && knows_all && self.replicated.sessions().len() > 0 {
+        // The log may hold such an entry that is not applied yet, of this leader or an earlier one. A second one could be applied
+        // right after it, and drop sessions that have just written.
+        let unapplied = self.log().slice(self.last_applied, self.log().last_index());
+        let is_pending = || unapplied.iter().any(|entry| matches!(entry.payload, Payload::ExpireSessions));
+        if self.is_leader() && !is_pending() && self.replicated.sessions().len() > 0 {
             out.note(RaftEvent::AppendedExpiry {
                 term: self.current_term(),
                 index: self.log().last_index().next(),

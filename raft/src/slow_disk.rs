@@ -24,7 +24,7 @@ pub(crate) struct OwnDisk {
     in_flight: VecDeque<Index>,
     /// A heartbeat interval began with something in flight, and nothing became durable since.
     stalled: bool,
-    /// At so many checks of the quorum in a row, the followers had committed without this disk and it had made no progress.
+    /// At so many checks of the quorum in a row, another voter stored more than this disk, which had made no progress.
     late_checks: u8,
 }
 
@@ -108,12 +108,16 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// A leader whose disk hangs answers no client, because replies wait for its records, and its early heartbeats keep the others
-    /// from replacing it. It steps down if they commit without it. Where all disks are slow, it stays.
+    /// from replacing it. It steps down if its disk makes no progress while another voter stores more. It does not wait for a
+    /// commit without it, because the others may be a quorum that it cannot reach. It stays if all disks are slow, or if every quorum
+    /// needs its disk anyway.
     ///
     /// Spec: RaftPreVote!StepDown
     pub(crate) fn check_own_disk(&mut self, out: &mut Effects<Self>) {
-        let is_late = self.own_match_index() < self.commit_index && !self.is_only_voter();
+        let (own, can_be_spared) = (self.own_match_index(), self.members.is_quorum(|voter| voter != self.id));
         let Role::Leader(leadership) = &mut self.role else { return };
+        let is_late = can_be_spared
+            && leadership.followers.iter().any(|(id, it)| self.members.votes(*id) && it.match_index > own);
         let disk = &mut leadership.own_disk;
         disk.late_checks = if is_late { disk.late_checks + 1 } else { 0 };
         if disk.late_checks >= HUNG_AFTER {

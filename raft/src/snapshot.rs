@@ -87,7 +87,7 @@ impl<S: StateMachine> Server<S> {
         let Some(snapshot) = self.make_snapshot() else {
             return out.note(RaftEvent::SnapshotFailed { index });
         };
-        let base = self.first_needed().min(index);
+        let base = self.first_needed();
         out.note(RaftEvent::TookSnapshot { index, base, bytes: snapshot.head.bytes });
         self.persistent.write(Record::Snapshot { snapshot, base }, out);
     }
@@ -108,15 +108,31 @@ impl<S: StateMachine> Server<S> {
         snapshot.read().is_some_and(|(read, _)| read == self.replicated).then_some(snapshot)
     }
 
-    /// The index after which entries stay. A leader keeps what followers lack that are no further behind than its last snapshot:
-    /// else the slowest one would get each snapshot in place of a few entries.
-    fn first_needed(&self) -> Index {
-        let Role::Leader(leadership) = &self.role else { return self.last_applied };
-        let will_have = leadership.followers.iter().map(|(_, progress)| match &progress.sending {
-            Some(sending) => sending.snapshot.index(),
-            None => progress.match_index,
-        });
-        will_have.filter(|index| *index >= self.log().snapshot_index()).min().unwrap_or(self.last_applied)
+    /// The index after which entries stay. A leader keeps the entries that a follower lacks in two cases:
+    ///
+    /// 1. The follower is no further behind than the last snapshot. Else the slowest one would get each snapshot in place of a few
+    ///    entries.
+    /// 2. Its backlog has shrunk since the last snapshot. Else each transfer under load would be given up for a newer snapshot.
+    ///
+    /// A follower that makes less progress could never catch up, and must not make the leader's log grow.
+    fn first_needed(&mut self) -> Index {
+        let (base, last_snapshot, applied) =
+            (self.log().base(), self.log().snapshot_index(), self.last_applied);
+        let Role::Leader(leadership) = &mut self.role else { return applied };
+        let mut needed = applied;
+        for progress in leadership.followers.iter_mut() {
+            let (parts_left, will_have) = match &progress.sending {
+                Some(sending) => (sending.parts_left(&self.settings), sending.snapshot.index()),
+                None => (0, progress.match_index),
+            };
+            let backlog = (parts_left, applied.0.saturating_sub(will_have.0));
+            let is_gaining = will_have >= base && backlog < progress.backlog;
+            progress.backlog = backlog;
+            if will_have >= last_snapshot || is_gaining {
+                needed = needed.min(will_have);
+            }
+        }
+        needed
     }
 
     /// Goes on from the snapshot in the log, whose state this is.

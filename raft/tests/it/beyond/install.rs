@@ -164,3 +164,52 @@ fn late_entries_that_a_snapshot_has_replaced_change_nothing() {
     assert_eq!(*cluster.node(2), before);
     assert!(matches!(cluster.last_event(), RaftEvent::HandledAppendEntries { matched: true, .. }));
 }
+
+/// A snapshot has some twenty chunks, and a message has one entry. n3 has been down for two snapshots.
+fn with_n3_back_under_load() -> Servers {
+    let mut cluster =
+        led(3, |it| (it.snapshot_after_bytes, it.max_bytes_per_message) = (Some(200), Some(200)));
+    cluster.crash(3);
+    (0..20).for_each(|_| round_trip(&mut cluster, 3));
+    cluster.restart(3);
+    cluster
+}
+
+/// Clients write so often. Then each message on its way arrives, and so does its reply.
+fn round_trip(cluster: &mut Servers, writes: u64) {
+    for _ in 0..writes {
+        let key = cluster.node(1).log().last_index().0 % 20;
+        cluster.ask(1, put_text(key, "x".repeat(160)));
+    }
+    cluster.fire(1, Timer::Heartbeat);
+    for _ in 0..2 {
+        (0..cluster.network.len()).for_each(|_| cluster.deliver_one(|_| true));
+    }
+    if cluster.is_armed(1, Timer::Snapshot) {
+        cluster.fire(1, Timer::Snapshot);
+    }
+}
+
+/// Four messages of entries may be on their way, so n3 keeps up with three writes in each round trip.
+#[test]
+fn a_follower_that_can_keep_up_with_the_log_comes_back_under_load() {
+    let mut cluster = with_n3_back_under_load();
+    (0..120).for_each(|_| round_trip(&mut cluster, 3));
+    assert_eq!(cluster.node(3).log().last(), cluster.node(1).log().last());
+    assert_eq!(cluster.count(3, "installed_snapshot"), 1);
+}
+
+/// n3 gets one chunk in seven round trips, which is about the time between two snapshots.
+#[test]
+fn a_transfer_that_is_too_slow_does_not_make_the_log_grow() {
+    let mut cluster = with_n3_back_under_load();
+    for round in 0..120 {
+        cluster.isolate(3);
+        if round % 7 < 2 {
+            cluster.heal();
+        }
+        round_trip(&mut cluster, 3);
+        assert!(cluster.terms(1).len() < 120, "round {round}");
+    }
+    assert!(chunk_lengths(&cluster).len() > 10);
+}

@@ -139,6 +139,32 @@ fn a_new_voter_that_is_an_election_timeout_behind_has_not_caught_up() {
     assert_eq!(changes(&cluster, 1).len(), 2);
 }
 
+/// In an idle cluster, a learner that is down still has the whole log.
+#[test]
+fn a_learner_that_is_down_has_not_caught_up() {
+    for checks in [0, 3] {
+        let mut cluster = led(3, usual);
+        cluster.check(1, members(&[1, 2, 3], &[4, 5]), CHANGED);
+        [4, 5].into_iter().for_each(|id| cluster.crash(id));
+        for _ in 0..checks {
+            cluster.settle(1);
+            cluster.fire(1, Timer::CheckQuorum);
+        }
+        let change = cluster.ask(1, members(&[1, 4, 5], &[]));
+        cluster.write(1, 1);
+        cluster.fire(1, Timer::CatchUp);
+        cluster.check_told(change, &[denied(Denial::NotCaughtUp(n(4)))]);
+    }
+}
+
+#[test]
+fn a_learner_that_answers_becomes_a_voter_without_waiting_for_a_timer() {
+    for mut cluster in [led(3, usual), led(3, |it| it.send_early = false)] {
+        cluster.check(1, members(&[1, 2, 3], &[4, 5]), CHANGED);
+        cluster.check(1, members(&[1, 4, 5], &[]), CHANGED);
+    }
+}
+
 #[test]
 fn a_learner_gets_the_log_and_is_in_no_quorum() {
     let mut cluster = led(2, usual);

@@ -15,7 +15,10 @@ fn with_a_session() -> Servers {
 }
 
 fn pass_timeouts(cluster: &mut Servers, timeouts: usize) {
-    (0..timeouts).for_each(|_| cluster.fire(1, Timer::Sessions));
+    for _ in 0..timeouts {
+        cluster.fire(1, Timer::Sessions);
+        cluster.deliver();
+    }
     cluster.settle(1);
 }
 
@@ -37,6 +40,18 @@ fn a_session_expires_on_all_servers_after_a_whole_timeout_without_a_write() {
     }
 }
 
+/// A write takes two timeouts to commit. Two entries of expiry behind it would drop its session in the step that applies it.
+#[test]
+fn a_session_lasts_a_whole_timeout_after_its_write_is_applied() {
+    let mut cluster = with_a_session();
+    cluster.call(1, 5, 2, put(0, 6).into());
+    (0..2).for_each(|_| cluster.fire(1, Timer::Sessions));
+    cluster.deliver();
+    assert_eq!(clients(&cluster, 1), [5]);
+    pass_timeouts(&mut cluster, 1);
+    assert_eq!(clients(&cluster, 1), [] as [u32; 0]);
+}
+
 #[test]
 fn an_expired_client_may_read_and_writes_again_under_a_higher_number() {
     let mut cluster = with_a_session();
@@ -53,7 +68,8 @@ fn an_expired_client_may_read_and_writes_again_under_a_higher_number() {
 #[test]
 fn a_write_that_stands_behind_the_expiry_in_the_log_is_denied() {
     let mut cluster = with_a_session();
-    (0..2).for_each(|_| cluster.fire(1, Timer::Sessions));
+    pass_timeouts(&mut cluster, 1);
+    cluster.fire(1, Timer::Sessions);
     let write = cluster.call(1, 5, 2, put(0, 6).into());
     cluster.deliver();
     cluster.check_told(write, &[expired()]);

@@ -143,6 +143,36 @@ fn a_leader_whose_disk_hangs_hands_over() {
     cluster.write(3, 2);
 }
 
+/// n1 commits nothing, and its early heartbeats keep n2 from voting for n3.
+#[test]
+fn a_leader_whose_disk_hangs_hands_over_to_a_quorum_that_it_cannot_reach() {
+    let mut cluster = led(3, usual);
+    cluster.slow_disk(1);
+    cluster.ask(1, put(0, 1));
+    let deliver = |cluster: &mut Servers| {
+        cluster.deliver_if(|it| !matches!((it.from.0, it.to.0), (1, 3) | (3, 1)));
+        cluster.network.clear();
+    };
+    for _ in 0..3 {
+        cluster.fire(1, Timer::Heartbeat);
+        deliver(&mut cluster);
+        cluster.fire(1, Timer::CheckQuorum);
+    }
+    deliver(&mut cluster);
+    assert_eq!((cluster.count(1, "disk_hangs"), cluster.leader()), (1, Some(2)));
+    cluster.write(2, 2);
+}
+
+/// Another leader would need the same disk, and its election would too.
+#[test]
+fn a_leader_stays_if_every_quorum_needs_its_disk() {
+    let mut cluster = led(2, usual);
+    cluster.slow_disk(1);
+    cluster.ask(1, put(0, 1));
+    check_quorum(&mut cluster, 10);
+    assert_eq!(cluster.leader(), Some(1));
+}
+
 #[test]
 fn a_leader_whose_disk_is_late_but_moves_stays() {
     let mut cluster = led(3, usual);
