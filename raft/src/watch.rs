@@ -1,27 +1,33 @@
 //! Figure 3 over a whole run: what one moment does not show.
-use alloc::{collections::BTreeMap, format, vec::Vec};
+use alloc::{collections::BTreeMap, format, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, StateMachine, Step, Violation, What};
 
 use crate::{
-    AsServer, Entry, Index, RaftEvent, Record, Server, Snapshot, Term,
+    AsServer, Entry, Index, LastLog, Members, RaftEvent, Record, Server, Snapshot, Term,
     invariants::{self, Checked, name},
 };
 
 /// Watches each step of a run for the five properties, with the memory that they speak of: "at most one
 /// leader *can be elected*", "no other server will *ever* apply".
 ///
+/// An entry counts as committed as the paper defines it: when a quorum stores it in its own term (§5.3, §5.4.2), even if no server
+/// ever learns that.
+///
 /// A step costs what it changed, not what there is. Now and then all that one moment can show is compared
 /// in full: every 1,024 steps, and less often as the logs grow, so that a long run does not spend its time
 /// on its past.
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
-    /// Who led each term.
-    leaders: BTreeMap<Term, NodeId>,
+    /// Who led each term, and where its log ended when it was elected.
+    leaders: BTreeMap<Term, (NodeId, LastLog)>,
     /// Those of them who were elected as the only voter.
     unopposed: BTreeMap<Term, NodeId>,
     /// Every entry that ever stood in a log at this position, one per term, and the term before it.
     created: Vec<Vec<(Entry<S::Command>, Term)>>,
+    /// For each term and server, the last entry of that term that the server stored while it was in that term, and the members as of
+    /// that entry. A crash that takes the entry back removes it here.
+    stored: BTreeMap<Term, BTreeMap<NodeId, (Index, Arc<Members>)>>,
     /// The entries known to be committed, with the term in which that was first known.
     committed: Vec<(Entry<S::Command>, Term)>,
     /// What was seen of each server, in its present life.
@@ -52,6 +58,7 @@ impl<S: StateMachine> Default for Watch<S> {
             leaders: BTreeMap::new(),
             unopposed: BTreeMap::new(),
             created: Vec::new(),
+            stored: BTreeMap::new(),
             committed: Vec::new(),
             seen: BTreeMap::new(),
             steps: 0,
@@ -94,6 +101,10 @@ impl<S: StateMachine> Watch<S> {
                 .iter_mut()
                 .for_each(|entries| entries.retain(|(entry, _)| !lost.contains(&entry.term)));
         }
+        let last = node.log().last();
+        for (&term, servers) in self.stored.range_mut(last.last_log_term..) {
+            servers.retain(|id, (index, _)| *id != node.id() || entry_at(term, *index) <= last);
+        }
         self.seen.insert(node.id(), Seen { leads: None, last_index, commit_index: node.commit_index() });
         if node.is_only_server() {
             self.committed.truncate(last_index.0 as usize);
@@ -134,6 +145,7 @@ impl<S: StateMachine> Watch<S> {
             }
             last_index = after.plus(entries.len());
             self.matching(node, *after)?;
+            self.stores(node)?;
         }
         if let Some(term) = leads
             && before.leads != leads
@@ -158,14 +170,25 @@ impl<S: StateMachine> Watch<S> {
 
     /// 1. and 4.: nobody led this term before, and the new leader has what was committed in earlier ones.
     fn elected(&mut self, leader: &Server<S>, term: Term) -> Checked {
-        let first = *self.leaders.entry(term).or_insert(leader.id());
-        if first != leader.id() {
-            let story = format!("{first} and {} were both elected in term {term}", leader.id());
+        // The leader has just appended its first entry.
+        let (id, last) = (leader.id(), leader.log().up_to(leader.log().last_index().previous()));
+        if let Some((first, _)) = self.leaders.insert(term, (id, last)) {
+            let story = match first == id {
+                true => format!("{id} was elected twice in term {term}"),
+                false => format!("{first} and {id} were both elected in term {term}"),
+            };
             return Err(Violation::new(name::ELECTION_SAFETY, story));
         }
         if leader.is_only_voter() {
-            self.unopposed.insert(term, leader.id());
+            self.unopposed.insert(term, id);
         }
+        self.has_what_is_known(leader, term)?;
+        let mut earlier = self.stored.range(last.last_log_term.min(term)..term);
+        earlier.try_for_each(|(&of, _)| self.has_what_is_stored(term, (id, last), of))
+    }
+
+    /// 4., for the entries that some server has known to be committed.
+    fn has_what_is_known(&self, leader: &Server<S>, term: Term) -> Checked {
         let has = |index, entry| index <= leader.log().base() || leader.log().get(index) == Some(entry);
         // By 3., a leader that has the last of these entries has them all.
         let last = self.committed.iter().rposition(|(_, committed_in)| *committed_in < term);
@@ -177,6 +200,32 @@ impl<S: StateMachine> Watch<S> {
                 let story = format!(
                     "{} was elected in term {term} without entry {position}, committed in term {committed_in}",
                     leader.id()
+                );
+                return Err(Violation::new(name::LEADER_COMPLETENESS, story));
+            }
+        }
+        Ok(())
+    }
+
+    /// The server has appended entries. They may be committed now, although a leader of a later term was elected before.
+    fn stores(&mut self, node: &Server<S>) -> Checked {
+        let LastLog { last_log_term: of, last_log_index } = node.log().last();
+        if of != node.current_term() {
+            return Ok(());
+        }
+        self.stored.entry(of).or_default().insert(node.id(), (last_log_index, node.members.clone()));
+        let mut later = self.leaders.range(of..).filter(|(term, _)| **term > of);
+        later.try_for_each(|(&term, &leader)| self.has_what_is_stored(term, leader, of))
+    }
+
+    /// 4., for the entries of the term `of` that a quorum stores. A log that ends before such an entry lacks it. A log that ends in a
+    /// later term has it from the leader of that term, which is checked too.
+    fn has_what_is_stored(&self, term: Term, (leader, last): (NodeId, LastLog), of: Term) -> Checked {
+        let servers = &self.stored[&of];
+        for (index, members) in servers.values().filter(|(index, _)| entry_at(of, *index) > last) {
+            if members.is_quorum(|id| servers.get(&id).is_some_and(|(stored, _)| stored >= index)) {
+                let story = format!(
+                    "{leader} was elected in term {term} without entry {index}, which a quorum stored in term {of}"
                 );
                 return Err(Violation::new(name::LEADER_COMPLETENESS, story));
             }
@@ -233,4 +282,8 @@ impl<S: StateMachine> Watch<S> {
         }
         Ok(())
     }
+}
+
+fn entry_at(last_log_term: Term, last_log_index: Index) -> LastLog {
+    LastLog { last_log_term, last_log_index }
 }

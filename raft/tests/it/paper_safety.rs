@@ -224,3 +224,60 @@ fn the_invariants_can_fail() {
     invariants::state_machine_safety(&committed(1, &[1, 2], 1), &committed(2, &[1, 1], 1))
         .expect("as far as both are");
 }
+
+/// The server stands for the term after its own, and wins with a vote that n2 never gave.
+fn win_by_a_false_vote(cluster: &mut Cluster, id: u32) {
+    if cluster.is_armed(id, Timer::LeaderContact) {
+        cluster.fire(id, Timer::LeaderContact);
+    }
+    let term = cluster.node(id).current_term().0;
+    cluster.fire(id, Timer::Election);
+    cluster.hand(2, id, term, Body::PreVoteReply { granted: true });
+    cluster.hand(2, id, term + 1, Body::RequestVoteReply { granted: true });
+}
+
+/// "A log entry is committed once the leader that created the entry has replicated it on a majority". §5.3
+#[test]
+#[should_panic(expected = "n3 was elected in term 2 without entry 2, which a quorum stored in term 1")]
+fn the_watch_misses_no_committed_entry_that_no_server_knows_of() {
+    let mut cluster = Cluster::led(3);
+    cluster.call(1, 1, 1, put(0, 1));
+    cluster.deliver_link(1, 2);
+    win_by_a_false_vote(&mut cluster, 3);
+}
+
+/// Leader Completeness speaks of all higher-numbered terms, also of one whose leader has come and gone. §5.4
+#[test]
+#[should_panic(expected = "n3 was elected in term 2 without entry 2, which a quorum stored in term 1")]
+fn the_watch_compares_a_committed_entry_with_leaders_that_were_elected_before() {
+    let mut cluster = Cluster::led(3);
+    win_by_a_false_vote(&mut cluster, 3);
+    cluster.crash(3);
+    cluster.call(1, 1, 1, put(0, 1));
+    cluster.deliver_link(1, 2);
+}
+
+/// A second leadership in one term could create other entries, so it counts as a second leader. §5.2
+#[test]
+#[should_panic(expected = "n3 was elected twice in term 2")]
+fn the_watch_lets_no_server_win_a_term_twice() {
+    let mut cluster = Cluster::led(3);
+    cluster.slow_disk(3);
+    win_by_a_false_vote(&mut cluster, 3);
+    cluster.crash(3);
+    cluster.restart(3);
+    win_by_a_false_vote(&mut cluster, 3);
+}
+
+/// An entry that a crash takes back was never committed, so a server that lacks it may win. §5.3
+#[test]
+fn the_watch_forgets_a_copy_that_never_became_durable() {
+    let mut cluster = Cluster::led(3);
+    cluster.slow_disk(2);
+    cluster.call(1, 1, 1, put(0, 1));
+    cluster.deliver_link(1, 2);
+    cluster.crash(2);
+    cluster.restart(2);
+    win_by_a_false_vote(&mut cluster, 3);
+    assert_eq!(cluster.terms(3), [1, 2]);
+}
