@@ -39,6 +39,8 @@
 //!    so that a call which is tried again takes effect once. Reads stay out of the log: the leader asks a
 //!    majority whether it still leads, and answers from its state machine.
 //!
+//! The first hour of reading is `election.rs`, `replication.rs`, `commit.rs` and `log.rs`.
+//!
 //! # Invariants
 //!
 //! Figure 3 as code: [`invariants`] compares all servers at one moment, and [`Watch`] follows a run.

@@ -24,83 +24,69 @@ pub enum Body<C> {
     /// "Would you vote for me?" (dissertation §9.6). The question begins no new term. This is the sender's
     /// first campaign in its term.
     PreVote(LastLog),
-    PreVoteReply {
-        granted: bool,
-    },
+    /// The term and the campaign tie this to its question. Both can repeat after a crash or a lost disk. A late yes can then start an
+    /// election, which is never unsafe.
+    PreVoteReply { granted: bool },
     /// Invoked by candidates to gather votes (§5.2).
     RequestVote(LastLog),
     /// The term ties a vote to its request. RequestVote is never sent early, so it leaves only when its term is durable, and its
     /// sender does not stand in that term again with the same disk. With another disk it may: see [`Body::RequestVoteWithDisk`].
-    RequestVoteReply {
-        granted: bool,
-    },
+    RequestVoteReply { granted: bool },
     /// Invoked by the leader to replicate log entries (§5.3); also used as heartbeat (§5.2).
     AppendEntries(AppendEntries<C>),
+    /// The term ties this to a leadership, and the index and the round to a request in it. Only one leadership of a term is ever heard
+    /// of: a leader sends nothing before its term is durable, and does not lead it again with a new disk (`rejoin.rs`).
+    ///
+    /// The reply waits for the follower's disk. If that disk is lost later, the acknowledgement still counts, because the follower's
+    /// floor then stands behind all that it acknowledged.
     AppendEntriesReply {
         /// The round of the request, given back.
         round: u64,
         outcome: Outcome,
     },
     /// [`Body::PreVote`] in a later campaign of the same term: the second, the third, ….
-    PreVoteAgain {
-        campaign: u64,
-        last_log: LastLog,
-    },
+    PreVoteAgain { campaign: u64, last_log: LastLog },
     PreVoteAgainReply {
         /// The campaign of the question, given back.
         campaign: u64,
         granted: bool,
     },
     /// A heartbeat that asks nothing about the log. A follower that has the entry `committed` may apply it.
-    Heartbeat {
-        committed: LastLog,
-        round: u64,
-    },
-    HeartbeatReply {
-        round: u64,
-    },
-    /// From a leader to itself: when it arrives, the leader's log is durable up to here.
-    Stored {
-        index: Index,
-    },
+    Heartbeat { committed: LastLog, round: u64 },
+    /// It confirms reads and leases, and is tied to its request as a [`Body::AppendEntriesReply`] is. It may leave before its term is
+    /// durable, because it only says that its sender had voted in no later term. No crash makes that false, and a vote that was
+    /// forgotten with a disk elects nobody (`rejoin.rs`).
+    HeartbeatReply { round: u64 },
+    /// From a leader to itself: when it arrives, the leader's log is durable up to here. It may arrive after a crash, and then its
+    /// term is one that the server does not lead again.
+    Stored { index: Index },
     /// Figure 13. A chunk without data asks how much the follower has.
     InstallSnapshot(Chunk),
     /// The follower has `received` bytes of the snapshot up to `index`. `end` is that of the chunk, given back.
-    InstallSnapshotReply {
-        index: Index,
-        end: usize,
-        received: usize,
-    },
-    /// The leader names the receiver as its successor (dissertation §3.10).
+    ///
+    /// The term, the index and `end` can repeat, and `received` may be that of a lost disk. That only costs a chunk: the follower takes
+    /// nothing but the next bytes, and acknowledges the whole snapshot with a [`Body::AppendEntriesReply`].
+    InstallSnapshotReply { index: Index, end: usize, received: usize },
+    /// The leader names the receiver as its successor (dissertation §3.10). It counts in its own term, however late or often it
+    /// comes. That is as safe as an early timeout, because its sender uses no lease for the rest of the term.
     TimeoutNow,
     /// The successor's [`Body::RequestVote`]. No lease binds its voters.
     RequestVoteAsSuccessor(LastLog),
     /// A follower asks how much it has to apply before it answers this read (dissertation §6.4).
-    ReadIndex {
-        caller: Caller,
-        command: Shared<C>,
-    },
-    ReadIndexReply {
-        caller: Caller,
-        command: Shared<C>,
-        committed: LastLog,
-    },
+    ReadIndex { caller: Caller, command: Shared<C> },
+    /// The call ties this to its question. A client never uses a number twice, so the index is from after the call began, whatever the
+    /// follower has forgotten since.
+    ReadIndexReply { caller: Caller, command: Shared<C>, committed: LastLog },
     /// The sender's disk was replaced, for the `disk`th time.
-    Join {
-        disk: u64,
-    },
+    Join { disk: u64 },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
-    Admit {
-        disk: u64,
-        floor: Index,
-    },
+    ///
+    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it comes from whoever replaces the disk. They must
+    /// never give one server the same number twice.
+    Admit { disk: u64, floor: Index },
     /// The [`Body::RequestVote`] of a server whose disk was replaced `disk` times. The server may have stood in this term with an
     /// earlier disk and an older log, and votes for that log may still be on their way.
-    RequestVoteWithDisk {
-        disk: u64,
-        last_log: LastLog,
-        is_successor: bool,
-    },
+    RequestVoteWithDisk { disk: u64, last_log: LastLog, is_successor: bool },
     /// The term and the disk tie this vote to its request. A [`Body::RequestVoteReply`] answers a request of disk 0.
     RequestVoteWithDiskReply {
         /// The disk of the request, given back.
