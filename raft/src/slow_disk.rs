@@ -33,7 +33,8 @@ const HUNG_AFTER: u8 = 3;
 
 impl<S: StateMachine> Server<S> {
     /// Sends a message of the leader, early if its term is durable: a server that lost its term in a crash could lead it again, with
-    /// other entries. Whoever got a vote from somebody else knows that: the vote answers a RequestVote of this disk, which waited for the term.
+    /// other entries. Whoever got a vote from somebody else knows that: the vote answers a RequestVote of this disk, which
+    /// waited for the term.
     pub(crate) fn send_as_leader(&self, to: NodeId, body: Body<S::Command>, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         if leadership.was_voted_for || leadership.own_disk.stored > Index::ZERO {

@@ -87,6 +87,32 @@ fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
     assert!(missing.is_empty(), "no run had {missing:?}");
 }
 
+/// Earlier versions named no disk in an election, and their traces are still accepted.
+#[test]
+fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
+    let shelf = Shelf::unpack().expect("a temporary folder");
+    let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
+    let is_such_a_vote = |event: &Json| is(event, &["HandleVoteReply"]) && event["m"]["disk"].is_number();
+    let found = (0..5 * BUSY_RUNS.seeds).find_map(|seed| {
+        let (constants, mut events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
+        events.truncate(next(&events, 0, is_such_a_vote)? + 1);
+        Some((constants, events))
+    });
+    let (constants, mut events) = found.expect("a server stands with a new disk");
+    let is_accepted = |events: &[Json]| {
+        Original::follow(&shelf, FullRaft::SPEC, &constants, events).expect("a verdict").is_some()
+    };
+    assert!(is_accepted(&events));
+    for event in &mut events {
+        event.as_object_mut().expect("an action is an object").remove("disk");
+        if event["m"]["type"] == "RequestVote" || event["m"]["type"] == "RequestVoteReply" {
+            event["m"].as_object_mut().expect("a message is an object").remove("disk");
+        }
+    }
+    let arranged = FullRaft::arranged((0..).zip(events).collect());
+    assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
+}
+
 /// Such a reply need not wait for a sync.
 fn acknowledges_nothing(event: &Json) -> bool {
     event["m"]["index"] == 0 || event["m"]["outcome"] == "conflict"
