@@ -31,11 +31,13 @@ struct Replica<N: Node> {
     folded: u64,
     /// The records that the node has written since.
     written: VecDeque<N::Record>,
+    /// How often the node's disk was replaced.
+    wipes: u64,
 }
 
 impl<N: Node> Replica<N> {
-    fn new() -> Self {
-        Replica { node: None, disk: N::Durable::default(), folded: 0, written: VecDeque::new() }
+    fn new(wipes: u64) -> Self {
+        Replica { node: None, disk: N::Durable::default(), folded: 0, written: VecDeque::new(), wipes }
     }
 }
 
@@ -48,7 +50,7 @@ impl<N: Node> Replicas<N> {
     /// view: a wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
         while self.replicas.len() <= id.0 as usize {
-            self.replicas.push(Replica::new());
+            self.replicas.push(Replica::new(0));
         }
         self.holds.note(id, step);
         let Replicas { config, holds, replicas, effects } = self;
@@ -61,6 +63,7 @@ impl<N: Node> Replicas<N> {
                     replica.folded += 1;
                 }
                 replica.written.clear();
+                effects.set_disk(replica.wipes);
                 let node = effects.boot(*clock, id, config, replica.disk.clone());
                 (node.view() == *view).then_some(node)
             }
@@ -70,7 +73,7 @@ impl<N: Node> Replicas<N> {
                 (node.view() == *view).then_some(node)
             }
             What::Wiped => {
-                *replica = Replica::new();
+                *replica = Replica::new(replica.wipes + 1);
                 None
             }
             _ => None,
