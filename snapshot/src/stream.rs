@@ -16,7 +16,8 @@
 //! 3. **Unaligned**: the barrier overtakes the operator's queue, and the first one makes it copy its state. The entries that it
 //!    overtook, and those that come before the barriers of the other inputs, are stored with the copy.
 //! 4. **After any crash, all go back** to the last complete checkpoint, and the source reads its log again from that offset. This is a
-//!    new [`Attempt`], with new channels. Messages of earlier attempts are dropped.
+//!    new [`Attempt`], with new channels. Messages of earlier attempts are dropped. With aligned barriers, the source sends a backlog in
+//!    pieces, with a checkpoint after each.
 //! 5. **Clients see only what a checkpoint has**, so no count that they have read is ever taken back.
 mod config;
 pub use config::{Barriers, Config, Role};

@@ -21,7 +21,8 @@ pub struct Attempt {
 pub enum StreamMessage {
     /// A packet of the channels of this attempt.
     Link(Attempt, Packet<Body>),
-    /// The sender has booted, and has lost what it had in the attempt with this number.
+    /// The sender has booted, and has lost what it had in the attempt with this number. A late copy ends no later attempt, because it
+    /// names an earlier number.
     Lost { attempt: u64 },
     /// The source runs this attempt.
     Restore(Attempt),
@@ -36,6 +37,10 @@ pub enum Body {
         epoch: u64,
     },
     /// Tells the source that the sender's copy is on its disk, with so many items in flight. The sink says its pairs.
+    ///
+    /// The source counts it for the checkpoint with this epoch in the attempt of its packet. An epoch that was given up is used again,
+    /// but only in a later attempt. An attempt's number never repeats, because the source sends nothing before [`Joined`](super::Record::Joined)
+    /// is durable. A stream does not survive a lost disk: the source would number its attempts anew, and an operator would lack its copy.
     Copied {
         epoch: u64,
         stored: u64,

@@ -23,6 +23,8 @@ pub struct Stream {
     pub(super) is_running: bool,
     pub(super) link: Link<Body>,
     pub(super) operator: Operator,
+    /// The offset of the last entry that the source has sent.
+    pub(super) emitted: u64,
     /// The checkpoint that the source has begun.
     pub(super) pending: Option<Pending>,
 }
@@ -152,6 +154,7 @@ impl Node for Stream {
             is_running: false,
             link: Self::new_link(id, config),
             operator: Operator::default(),
+            emitted: 0,
             pending: None,
         };
         node.restart(out);

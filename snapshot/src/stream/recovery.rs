@@ -48,7 +48,8 @@ impl Stream {
         for operator in self.config.operators() {
             out.send(*operator, StreamMessage::Restore(attempt));
         }
-        self.emit(offset + 1, out);
+        self.emitted = offset;
+        self.emit_piece(out);
         self.plan_checkpoint(out);
     }
 

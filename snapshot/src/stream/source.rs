@@ -3,7 +3,12 @@ use alloc::{collections::BTreeSet, format};
 
 use synod_protocol::{Caller, Effects, NodeId};
 
-use super::{Body, Checkpoint, Counts, Entry, Item, Record, Response, Role, Stream, StreamEvent, Timer};
+use super::{
+    Barriers, Body, Checkpoint, Counts, Entry, Item, Record, Response, Role, Stream, StreamEvent, Timer,
+};
+
+/// The most entries between two aligned barriers while the source reads its log again.
+const PIECE: u64 = 32;
 
 /// A checkpoint under way. There is one at a time, and only a crash gives it up.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -18,26 +23,44 @@ impl Stream {
     ///
     /// Spec: Stream!AppendEntry
     pub(super) fn append(&mut self, caller: Caller, entry: Entry, out: &mut Effects<Self>) {
-        let (offset, was_settled) = (self.disk.log.len() as u64 + 1, self.is_settled());
+        let offset = self.disk.log.len() as u64 + 1;
+        let (was_settled, was_behind) = (self.is_settled(), self.is_behind());
         out.note(StreamEvent::Appended { offset });
         self.disk.write(Record::Appended(entry), out);
         out.reply(caller, Response::Appended { offset });
-        self.emit(offset, out);
+        if !was_behind {
+            self.emit_piece(out);
+        }
         if was_settled {
             self.plan_checkpoint(out);
         }
     }
 
-    /// Sends the entries from this offset on, to one mapper after the other.
+    /// Sends the next entries, to one mapper after the other.
+    ///
+    /// An aligned barrier waits for all entries before it. Behind a whole backlog it might never arrive before the next crash, and each
+    /// attempt would start from the same checkpoint. So a backlog is sent in pieces, with a barrier after each. An unaligned barrier
+    /// overtakes the queues, and needs no pieces.
     ///
     /// Spec: Stream!Emit
-    pub(super) fn emit(&mut self, first: u64, out: &mut Effects<Self>) {
-        for offset in first..=self.disk.log.len() as u64 {
+    pub(super) fn emit_piece(&mut self, out: &mut Effects<Self>) {
+        let length = self.disk.log.len() as u64;
+        let last = match self.config.barriers {
+            Barriers::Aligned => length.min(self.emitted + PIECE),
+            Barriers::Unaligned => length,
+        };
+        for offset in self.emitted + 1..=last {
             let (place, mappers) = (offset as usize - 1, self.config.mappers());
             let Some(to) = place.checked_rem(mappers.len()).map(|turn| mappers[turn]) else { return };
             out.note(StreamEvent::Emitted { offset, to });
             self.send(to, Body::Item(Item::new(offset, self.disk.log[place])), out);
+            self.emitted = offset;
         }
+    }
+
+    /// Whether the log has entries that were not sent in this attempt.
+    fn is_behind(&self) -> bool {
+        self.emitted < self.disk.log.len() as u64
     }
 
     /// Whether the counts of the source's last complete checkpoint are those of the whole log, so that no further one is needed.
@@ -46,23 +69,29 @@ impl Stream {
         offset == self.disk.log.len() as u64 && stored == 0
     }
 
-    pub(super) fn plan_checkpoint(&self, out: &mut Effects<Self>) {
-        if !self.is_settled() {
+    /// A source that is behind does not wait for the interval, because the next piece waits for the barrier.
+    pub(super) fn plan_checkpoint(&mut self, out: &mut Effects<Self>) {
+        if self.is_behind() {
+            out.cancel_timer(Timer::Trigger);
+            self.trigger(out);
+        } else if !self.is_settled() {
             let interval = self.config.interval;
             out.set_timer(Timer::Trigger, interval..interval.saturating_add(interval / 4));
         }
     }
 
-    /// Notes the offset, and sends a barrier behind the entries up to it.
+    /// Notes the offset, and sends a barrier behind the entries up to it. The next piece of a backlog follows at once, so that the
+    /// operators have work while the checkpoint is completed.
     ///
     /// Spec: Stream!Trigger
     pub(super) fn trigger(&mut self, out: &mut Effects<Self>) {
-        let (epoch, offset) = (self.disk.complete.epoch + 1, self.disk.log.len() as u64);
+        let (epoch, offset) = (self.disk.complete.epoch + 1, self.emitted);
         out.note(StreamEvent::Triggered { epoch, offset });
         let checkpoint = Checkpoint { epoch, offset, ..Checkpoint::default() };
         self.pending =
             Some(Pending { checkpoint, missing: self.config.operators().iter().copied().collect() });
         self.pass_on(&Body::Barrier { epoch }, out);
+        self.emit_piece(out);
     }
 
     /// Notes that an operator's copy is on its disk.

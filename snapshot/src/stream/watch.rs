@@ -18,7 +18,7 @@ pub struct Watch {
 impl Watch {
     /// | property | says |
     /// |---|---|
-    /// | Checkpoints Are Sequential | the copies of a complete checkpoint, with their stored items processed, count the entries up to its offset |
+    /// | Checkpoints Are Sequential | the copies of a complete checkpoint, with their stored items processed, give each operator its state after the entries up to its offset |
     /// | Counts Are Sequential | whenever nothing is on its way, the sink has counted the whole log |
     pub const PROPERTIES: &'static [&'static str] = &[CHECKPOINTS, COUNTS];
 
@@ -57,7 +57,7 @@ impl Watch {
     /// Restores the last complete checkpoint on paper, and lets its stored items flow to the sink.
     fn checkpoint(&mut self, source: &Stream, operators: &[&Stream]) -> Result<(), Violation> {
         let Checkpoint { epoch, offset, pairs, .. } = &source.disk.complete;
-        let (mut flowing, mut sink): (Vec<Item>, _) = (Vec::new(), State::default());
+        let (mut flowing, mut states): (Vec<Item>, _) = (Vec::new(), Vec::new());
         for role in [Role::Mapper, Role::Join, Role::Sink] {
             let mut arriving = core::mem::take(&mut flowing);
             for node in operators.iter().filter(|node| node.role == role) {
@@ -72,11 +72,23 @@ impl Watch {
                 }
                 let items = copy.stored.into_values().flatten().chain(arriving.drain(..));
                 flowing.extend(items.map(|item| copy.state.process(role, source.config.keys, item)));
-                sink = copy.state;
+                states.push(copy.state);
             }
         }
         advance(&mut self.to_checkpoint, source, *offset);
-        compare(CHECKPOINTS, &format!("checkpoint {epoch}"), &sink, &self.to_checkpoint)
+        let ([mappers @ .., join, sink], run) = (&states[..], &self.to_checkpoint) else { return Ok(()) };
+        compare(CHECKPOINTS, &format!("checkpoint {epoch}"), sink, run)?;
+        // A wrong copy of another operator would reach the sink's counts only after a recovery from it.
+        let mapped: u64 = mappers.iter().map(|state| state.items).sum();
+        if (mapped, join.items, &join.left, &join.right) == (run.items, run.items, &run.left, &run.right) {
+            return Ok(());
+        }
+        let story = format!(
+            "in checkpoint {epoch} the mappers have {mapped} entries, and the join has {}, left {:?} and right {:?}; \
+             a sequential run has {}, left {:?} and right {:?}",
+            join.items, join.left, join.right, run.items, run.left, run.right
+        );
+        Err(Violation::new(CHECKPOINTS, story))
     }
 }
 

@@ -3,9 +3,10 @@
 //! n1 is the source, n2 and n3 are the mappers, n4 is the join and n5 the sink.
 use std::time::Duration;
 
-use synod_protocol::{Answer, Message, Node, NodeId, by_hand::Cluster};
+use synod_protocol::{Answer, Effect, Effects, Message, Node, NodeId, by_hand::Cluster};
 use synod_snapshot::stream::{
-    Barriers, Checkpoint, Config, Entry, Request, Response, Side, Stream, Timer, Watch, sequential,
+    Barriers, Checkpoint, Config, Entry, Request, Response, Side, Stream, StreamEvent, Timer, Watch,
+    sequential,
 };
 
 type Graph = Cluster<Stream, Watch>;
@@ -136,4 +137,53 @@ fn a_stream_that_has_counted_its_log_takes_no_further_checkpoint() {
     append(&mut graph, &[LEFT]);
     checkpoint(&mut graph);
     assert!(!graph.is_armed(1, Timer::Trigger));
+}
+
+/// The slow mapper gets through 20 of its 100 entries between two crashes. A barrier behind all of them would never arrive.
+#[test]
+fn an_aligned_checkpoint_completes_behind_a_backlog() {
+    let mut graph = graph(Barriers::Aligned, 10);
+    append(&mut graph, &[LEFT, RIGHT].repeat(100));
+    let mut offsets = Vec::new();
+    for _ in 0..7 {
+        reboot(&mut graph, 4);
+        for _ in 0..20 {
+            graph.deliver();
+            for (node, timer) in [(1, Timer::Trigger), (2, Timer::Work)] {
+                if graph.is_armed(node, timer) {
+                    graph.fire(node, timer);
+                }
+            }
+        }
+        offsets.push(read(&mut graph)[1]);
+    }
+    assert_eq!(offsets, [32, 64, 96, 128, 160, 192, 200]);
+    assert_eq!(read(&mut graph)[3], 100 * 100);
+}
+
+#[test]
+fn a_new_entry_waits_for_the_backlog() {
+    let mut graph = graph(Barriers::Aligned, 0);
+    append(&mut graph, &[LEFT; 100]);
+    reboot(&mut graph, 1);
+    append(&mut graph, &[RIGHT]);
+    graph.deliver_if(|it| it.message.kind() != "Copied");
+    assert_eq!((graph.node(5).state().items, graph.is_armed(1, Timer::Trigger)), (64, false));
+    graph.deliver();
+    checkpoint(&mut graph);
+    assert_eq!(read(&mut graph), [4, 101, 0, 100]);
+}
+
+/// The sink's counts are right, and would go wrong only after a recovery from this checkpoint.
+#[test]
+fn the_watch_finds_a_wrong_copy_of_the_join() {
+    let mut graph = graph(Barriers::Aligned, 0);
+    append(&mut graph, &[LEFT]);
+    checkpoint(&mut graph);
+    let mut disk = graph.disk(4).clone();
+    disk.copies.values_mut().for_each(|copy| copy.state.left.clear());
+    let join = Stream::boot(NodeId(4), graph.node(4).config(), disk, &mut Effects::default());
+    let find = |id: NodeId| Some(if id.0 == 4 { &join } else { graph.node(id.0) });
+    let found = Watch::default().step(&join, &[Effect::Event(StreamEvent::Booted)], find);
+    assert_eq!(found.expect_err("the join lacks an entry").property, "Checkpoints Are Sequential");
 }
