@@ -14,8 +14,14 @@ pub enum Body<A: Application> {
     /// sender had recorded: it is white for later snapshots, and red for the others.
     Application { message: A::Message, colour: Option<u64> },
     /// The sender has recorded its state. With colours, `white` is the number of messages that it had sent on this channel until then.
+    ///
+    /// It closes its channel for the snapshot with this number. The number is in one record with the marker, which leaves only when that
+    /// record is durable, so a crash never gives the number to another recording.
     Marker { snapshot: u64, white: Option<u64> },
     /// All that the sender has recorded, for the collector.
+    ///
+    /// The collector counts one part of each process for this number, and the link delivers each once. A process does not survive a lost
+    /// disk: it would use the numbers of its snapshots and of its link again, and the application's state would be gone.
     Part { snapshot: u64, part: Part<A> },
 }
 

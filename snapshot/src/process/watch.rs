@@ -13,6 +13,10 @@ use crate::{Application, Body, Change, Part, Record, Snapshot, SnapshotEvent};
 pub struct Watch<A: Application> {
     /// The messages by receiver, sender and number in the link.
     messages: BTreeMap<(NodeId, NodeId, u64), Passage<A::Message>>,
+    /// The application's state at each process, by its records.
+    states: BTreeMap<NodeId, A>,
+    /// The state that each process had at the cut of each snapshot that is not complete.
+    at_cut: BTreeMap<(u64, NodeId), A>,
 }
 
 /// A message, and how many snapshots its sender and its receiver had recorded when they sent and received it.
@@ -32,7 +36,7 @@ impl<A: Application> Watch<A> {
     /// | property | says |
     /// |---|---|
     /// | Exactly Once | the application receives only what was sent to it, and nothing twice |
-    /// | Consistent Cut | no message is sent after a cut and received before it |
+    /// | Consistent Cut | no message is sent after a cut and received before it, and a part has the state that its process had at the cut |
     /// | Channel States | a part has exactly the messages that were sent before the cut and received after it |
     /// | Conservation | each complete snapshot passes [`Application::check`] |
     pub const PROPERTIES: &'static [&'static str] =
@@ -63,6 +67,7 @@ impl<A: Application> Watch<A> {
                     self.written(node.id, recorded, record)?;
                 }
                 Effect::Event(SnapshotEvent::Reported { snapshot, part }) => {
+                    self.has_its_state(node.id, *snapshot, part)?;
                     self.reported(node.id, *snapshot, part)?
                 }
                 Effect::Event(SnapshotEvent::Complete { cut }) => {
@@ -70,6 +75,10 @@ impl<A: Application> Watch<A> {
                     checked.map_err(|why| {
                         Violation::new(CONSERVATION, format!("in snapshot {}, {why}", cut.snapshot))
                     })?;
+                    cut.parts
+                        .iter()
+                        .try_for_each(|(id, part)| self.has_its_state(*id, cut.snapshot, part))?;
+                    self.at_cut.retain(|(snapshot, _), _| *snapshot != cut.snapshot);
                     // All parts up to this one are on disks, and so is what was received before them.
                     self.messages.retain(|_, it| it.received_after.is_none_or(|after| after >= cut.snapshot));
                 }
@@ -81,6 +90,8 @@ impl<A: Application> Watch<A> {
 
     /// Forgets what a crash has taken back.
     fn take_back(&mut self, node: &Snapshot<A>) {
+        self.states.insert(node.id, node.state());
+        self.at_cut.retain(|(snapshot, id), _| *id != node.id || *snapshot <= node.recorder.recorded);
         self.messages.retain(|&(to, from, number), passage| {
             if to == node.id && !node.link.has_taken(from, number) {
                 passage.received_after = None;
@@ -90,6 +101,15 @@ impl<A: Application> Watch<A> {
     }
 
     fn written(&mut self, id: NodeId, recorded: u64, record: &Record<A>) -> Result<(), Violation> {
+        match &record.change {
+            Some(Change::Sent { state, .. } | Change::Received { state, .. }) => {
+                self.states.insert(id, state.clone());
+            }
+            Some(Change::Recorded { snapshot, .. }) => {
+                self.at_cut.extend(self.states.get(&id).map(|state| ((*snapshot, id), state.clone())));
+            }
+            _ => {}
+        }
         for part in &record.link {
             match (part, &record.change) {
                 (link::Record::Sent { to, number, body: Body::Application { message, .. } }, _) => {
@@ -122,6 +142,16 @@ impl<A: Application> Watch<A> {
         Ok(())
     }
 
+    /// Conservation alone would accept states that the processes never had, as long as their total is right.
+    fn has_its_state(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
+        let Some(had) = self.at_cut.get(&(snapshot, id)).filter(|had| **had != part.state) else {
+            return Ok(());
+        };
+        let story =
+            format!("{id} had {had:?} at the cut of snapshot {snapshot}, and its part has {:?}", part.state);
+        Err(Violation::new(CONSISTENT_CUT, story))
+    }
+
     fn reported(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let mut unexplained = part.channels.clone();
         let incoming = self.messages.range((id, NodeId(0), 0)..=(id, NodeId(u32::MAX), u64::MAX));
@@ -151,7 +181,7 @@ impl<A: Application> Watch<A> {
 
 impl<A: Application> Default for Watch<A> {
     fn default() -> Self {
-        Watch { messages: BTreeMap::new() }
+        Watch { messages: BTreeMap::new(), states: BTreeMap::new(), at_cut: BTreeMap::new() }
     }
 }
 

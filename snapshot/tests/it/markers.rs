@@ -157,3 +157,18 @@ fn a_process_that_is_alone_records_its_state_and_cannot_pay() {
     bank.deliver();
     assert_eq!(found(&bank), (vec![100], vec![]));
 }
+
+/// Two parts are changed on their way to the collector, and their total stays the same.
+#[test]
+#[should_panic(expected = "n2 had Bank { balance: 100 } at the cut of snapshot 1")]
+fn the_watch_finds_a_state_that_the_process_never_had() {
+    let mut bank = group::<Bank>(config(3));
+    begin(&mut bank, 1);
+    bank.deliver_if(|it| !matches!(it.message, Packet::Data { body: Body::Part { .. }, .. }));
+    for it in &mut bank.network {
+        if let Packet::Data { body: Body::Part { part, .. }, .. } = &mut it.message {
+            part.state.balance = [100, 90, 110][it.from.0 as usize - 1];
+        }
+    }
+    bank.deliver();
+}
