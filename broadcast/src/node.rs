@@ -30,6 +30,9 @@ pub enum BroadcastMessage<M> {
     /// Messages that the sender of this packet has delivered, in its order.
     Messages(Vec<CausalMessage<M>>),
     /// The names of all messages that it has delivered.
+    ///
+    /// Nothing is counted or forgotten because of it: a late one only has messages passed on again. A name is never used twice, because
+    /// a message leaves after its record is durable. A server that has lost its disk would use its names again, so it must stay away.
     Has(CausalContext),
 }
 

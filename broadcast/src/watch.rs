@@ -8,7 +8,7 @@ use alloc::{
     string::String,
 };
 
-use synod_protocol::{Data, Effect, NodeId, Nodes, Observer, Place, Step, Violation, What};
+use synod_protocol::{Answer, Data, Effect, Input, NodeId, Nodes, Observer, Place, Step, Violation, What};
 use synod_vector_clock::{CausalContext, CausalMessage, Dot};
 
 use crate::{Broadcast, Guarantee, node::process};
@@ -131,12 +131,33 @@ impl<M: Data> Observer<Broadcast<M>> for Watch<M> {
             self.delivered.insert(id, node.log().names.clone());
         }
         let before = self.delivered.entry(id).or_default();
+        let asked = match &step.what {
+            What::Handled { input, .. } => match &**input {
+                Input::Request(_, body) => Some(body),
+                _ => None,
+            },
+            _ => None,
+        };
         for effect in step.what.effects() {
             let Effect::Persist(message) = effect else { continue };
+            if message.from == process(id) && asked != Some(&message.body) {
+                return broken(INTEGRITY, format!("{id} sent as {} what no client asked for", message.dot()));
+            }
             let others = nodes.iter().filter(|(other, _)| *other != id);
             let early = self.history.delivers(node, before, message, others)?;
             self.early = early.or(self.early);
             before.insert(message.dot());
+        }
+        for effect in step.what.effects() {
+            // Agreement carries the message from here to all others, and the two together are the paper's Validity.
+            if let Effect::Reply(_, Answer::Done(name)) = effect
+                && !(before.contains(*name) && self.history.0.get(name).map(|(body, _)| body) == asked)
+            {
+                return broken(
+                    INTEGRITY,
+                    format!("{id} tells a client that it sent its message as {name}, and did not"),
+                );
+            }
         }
         Ok(())
     }

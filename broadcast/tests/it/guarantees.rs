@@ -3,7 +3,7 @@ use synod_broadcast::{
     Broadcast, BroadcastEvent, BroadcastMessage, CausalMessage, Config, Dot, Guarantee, ProcessId, Timer,
     VersionVector, Watch,
 };
-use synod_protocol::{Answer, Effect, NodeId, by_hand::Cluster};
+use synod_protocol::{Answer, Effect, NodeId, Nodes, Observer, What, by_hand::Cluster};
 
 pub(crate) type Group = Cluster<Broadcast<String>, Watch<String>>;
 
@@ -205,6 +205,25 @@ fn what_no_member_can_have_sent_is_refused() {
             });
             assert!(refused.is_some_and(|why| why.contains(reason)), "{reason}: {events:?}");
         }
+    }
+}
+
+/// The server writes another message than it was asked to send, or answers without writing one.
+#[test]
+fn the_watch_holds_a_sender_to_its_request() {
+    let mut group = group(Guarantee::Reliable);
+    say(&mut group, 1, 1, "Lunch?");
+    let nodes = [Some(group.node(1).clone())];
+    let asked = group.steps.iter().find(|step| matches!(step.what, What::Handled { .. })).expect("the call");
+    for (body, story) in [(Some("Dinner?"), "what no client asked for"), (None, "and did not")] {
+        let mut step = asked.clone();
+        let What::Handled { effects, .. } = &mut step.what else { unreachable!() };
+        effects.to_mut().retain_mut(|effect| match effect {
+            Effect::Persist(message) => body.map(|body| message.body = body.into()).is_some(),
+            _ => true,
+        });
+        let found = Watch::default().observe(&step, Nodes::new(&nodes)).expect_err(story);
+        assert!(found.story.contains(story), "{found}");
     }
 }
 
