@@ -31,10 +31,9 @@
 //! 2. What comes late or twice does no harm. A question for a name changes nothing. A hello of an earlier name than
 //!    the last is that of a disk that is lost. A welcome is for one name, since one that was sent to the old disk
 //!    would make the new one a member.
-//! 3. The network may also repeat the message that named the old disk. So a name is for one life of the server, which
-//!    the master knows by what its clock read at boot. Two lives may read the same. Only if they do, and the repeated
-//!    message is there before the new one, does a disk get a lost one's name. A node that has nothing but its clock to
-//!    tell its lives apart cannot exclude that.
+//! 3. The network may also repeat the message that named the old disk. That message carries what the server's clock read
+//!    at boot, but two lives may read the same, and on a real node all do. So the server takes no name below the number
+//!    of its disk, which the harness tells it ([`Effects::disk`]).
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,

@@ -21,12 +21,16 @@ pub enum Body<S: StateMachine> {
     /// asks how far the successor is.
     Update { first: Index, entries: Arc<[Entry<S::Command>]> },
     /// Up the chain: the tail has everything up to `acked`, and the sender everything up to `has`.
+    ///
+    /// It counts only in its epoch, in which a place of the history holds one update, and it waits for the sender's records.
+    /// A server that lost its disk gets a place in the chain again only in a later epoch, provided that
+    /// [`Config::rejoins`](crate::Config::rejoins) is set. Without that setting the chain does not survive a lost disk.
     Ack { acked: Index, has: Index },
     /// All that the tail has, for a server that joins: the state after `index`, and what follows it.
     State { index: Index, image: Arc<Image<S>>, entries: Arc<[Entry<S::Command>]> },
     /// "What is the last version that you committed?" (CRAQ §2.3)
     VersionQuery { round: Round },
-    /// The tail committed everything up to here.
+    /// The tail committed everything up to here. Epoch and round tie it to its question, as for [`Confirmed`](Body::Confirmed).
     Version { round: Round, acked: Index },
 
     /// A client's call, passed on to the server that takes it: an update to the head, a read to the tail. It is valid
@@ -37,13 +41,18 @@ pub enum Body<S: StateMachine> {
     Heartbeat { unanswered: u32 },
     /// To the master: the sender lives, and has an empty disk of this name.
     Hello { disk: Time },
-    /// The master says that the server with this disk may take part from this configuration on.
+    /// The master says that the server with this disk may take part from this configuration on. It counts only for the disk
+    /// of that name, and no two disks of a server that take part have one name.
     Welcome { disk: Time, configuration: Configuration },
     /// To the master: is this epoch still the latest?
     Confirm { round: Round },
     /// The master says that the epoch was the latest when the question came.
+    ///
+    /// Epoch and round tie it to its question. A round has the server's life in it, which is durable before the question
+    /// leaves. After a lost disk rounds do repeat, but the server then answers reads only in later epochs.
     Confirmed { round: Round },
-    /// To the master, by a tail that handed over: the server that joins has everything.
+    /// To the master, by a tail that handed over: the server that joins has everything. It counts only for its epoch, which
+    /// has one tail and one server that joins. A master that hears of a new disk of either ends the epoch.
     Joined,
     /// By the master: the latest configuration.
     Configured(Configuration),
@@ -51,6 +60,9 @@ pub enum Body<S: StateMachine> {
     /// To the master: the sender lives, and has an empty disk without a name. `clock` is what its clock read at boot.
     Unnamed { clock: Time },
     /// The master names the disk of the server whose clock read `clock` at boot. None of its disks has had that name.
+    ///
+    /// The reading may repeat after a lost disk, so this may be the answer to an earlier disk's question. The server
+    /// therefore raises the name to the number of its disk ([`Effects::disk`](synod_protocol::Effects::disk)).
     Named { clock: Time, disk: Time },
 }
 

@@ -31,9 +31,10 @@ pub struct Chain<S: StateMachine> {
     pub(crate) reads: WaitingReads<S::Command>,
     /// How many heartbeats were sent since the master was last heard.
     unanswered: u32,
-    /// What the clock read at boot, if the disk had no name then. It tells this life from an earlier one, for as long as the
-    /// disk has none.
+    /// What the clock read at boot, if the disk had no name then. An earlier life may have read the same.
     pub(crate) booted_at: Time,
+    /// How many disks this server had before the present one.
+    pub(crate) disks_replaced: u64,
     /// Guesses which servers live; only at the master.
     pub(crate) detector: Option<Detector>,
 }
@@ -86,6 +87,7 @@ impl<S: StateMachine> Node for Chain<S> {
             reads: WaitingReads::default(),
             unanswered: 0,
             booted_at,
+            disks_replaced: out.disk(),
             detector: (id == config.master).then(Detector::default),
         };
         out.note(ChainEvent::Booted { life: node.persistent.life.saturating_add(1) });

@@ -84,8 +84,11 @@ impl<S: StateMachine> Chain<S> {
     }
 
     /// The master names this empty disk. A second name would make it look like another disk.
+    ///
+    /// The message may be a late one for a lost disk. The names of n lost disks are at most n, so this disk takes a later one.
     pub(crate) fn on_named(&mut self, clock: Time, disk: Time, out: &mut Effects<Self>) {
         if self.is_nobody() && self.persistent.disk.is_none() && clock == self.booted_at {
+            let disk = disk.max(Time(self.disks_replaced.saturating_add(1)));
             self.persistent.write(Record::Named { disk }, out);
             self.report(out);
         }

@@ -66,7 +66,7 @@ pub struct Entry<C> {
     pub command: Shared<C>,
 }
 
-/// Identifies a question. No other question of the same server has this number, in any of its lives, so that the answer
+/// Identifies a question. No other question of the same server has this number, in any life on its disk, so that the answer
 /// to an earlier one is not taken for the answer to this one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Round {

@@ -119,6 +119,23 @@ fn a_new_disk_is_not_taken_for_the_lost_one_whatever_the_clock_says() {
     }
 }
 
+/// The clock of a real node reads zero at every boot, so the message that named the lost disk fits the new one as well.
+#[test]
+fn a_late_name_does_not_make_a_new_disk_the_lost_one() {
+    for lost in [3, 2, 1] {
+        let mut cluster = forgetful(3);
+        assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
+        let disk = cluster.disk(lost).disk.expect("it has a name");
+        cluster.crash(lost);
+        cluster.wipe(lost);
+        cluster.restart(lost);
+        cluster.hand(4, lost, 1, Body::Named { clock: Time::ZERO, disk });
+        cluster.deliver();
+        assert_eq!(cluster.ask(1, 2, 1, get(7)), [holds(42)]);
+        assert!(!cluster.decided().1.contains(&lost), "n{lost} has nothing of what was answered");
+    }
+}
+
 /// A name that was given and not used does not take the place of a disk that lives.
 #[test]
 fn a_name_is_asked_for_until_it_is_heard() {
