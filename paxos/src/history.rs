@@ -70,6 +70,19 @@ impl Written {
         self.0.insert(node, records);
     }
 
+    /// The effects of the node's next step, each with the number of records up to it.
+    pub(crate) fn numbered<'a, N: Node>(
+        &self,
+        node: NodeId,
+        effects: &'a [Effect<N>],
+    ) -> impl Iterator<Item = (u64, &'a Effect<N>)> + use<'a, N> {
+        let mut written = self.0.get(&node).copied().unwrap_or(0);
+        effects.iter().map(move |effect| {
+            written += u64::from(matches!(effect, Effect::Persist(_)));
+            (written, effect)
+        })
+    }
+
     /// Counts the records of a step, and gives how many there are now.
     pub(crate) fn count<N: Node>(&mut self, node: NodeId, effects: &[Effect<N>]) -> u64 {
         let written = self.0.entry(node).or_insert(0);

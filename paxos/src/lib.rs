@@ -54,7 +54,7 @@
 //!
 //! | | property | |
 //! |---|---|---|
-//! | 1 | Agreement | no two servers learn different values (for a slot) |
+//! | 1 | Agreement | quorums vote for one value only (for a slot), and servers learn no other |
 //! | 2 | Validity | only what a client asked for is proposed, or a no-op |
 //! | 3 | One value per ballot | whatever is proposed or voted for in a ballot (and slot) is one value |
 //! | 4 | Promises kept | nobody takes part in a ballot before one that they let a promise out for |
@@ -62,8 +62,9 @@
 //!
 //! # What is left out
 //!
-//! An address book that changes, sessions that expire, and a leader that writes to its disk beside its proposals instead
-//! of before them.
+//! A server must keep its disk: one that comes back with an empty disk has forgotten its promises, votes and ballots, and
+//! two values may be chosen. Also left out: an address book that changes, sessions that expire, and a leader that
+//! writes to its disk beside its proposals instead of before them.
 #![no_std]
 extern crate alloc;
 
@@ -74,6 +75,9 @@ mod quorums;
 pub use quorums::{QuorumError, QuorumSizes};
 
 mod history;
+
+mod tally;
+pub use tally::Tally;
 
 pub mod single;
 pub mod multi;

@@ -1,13 +1,14 @@
 //! What the model checker explores of Multi-Paxos, and the invariants that it checks at each step.
-use std::hash::{Hash, Hasher};
-
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
-use synod_paxos::multi::{
-    Config, MultiPaxosEvent, Reconfiguration, Record, RoleName, Slot, Timer,
-    invariants::{self, ClientRequests},
+use synod_paxos::{
+    Tally,
+    multi::{
+        self, Config, MultiPaxosEvent, Reconfiguration, Record, RoleName, Slot, Timer,
+        invariants::{self, ClientRequests},
+    },
 };
-use synod_protocol::{Algorithm as _, Digest, Effect, Input, NodeId, Violation};
+use synod_protocol::{Algorithm as _, Effect, Input, NodeId, Violation};
 
 use super::{MultiPaxos, MultiPaxosNode, Request};
 use crate::explore::Explored;
@@ -71,8 +72,6 @@ fn handover() -> Scope<MultiPaxosNode> {
             "one acceptor takes the place of another, while a call is under way",
             2,
             config,
-            // There is no crash in this budget. An acceptor that decides alone may forget in a crash what nobody has seen, and
-            // `Memory` would take that for a violation.
             Budget { timers: 1, ..Budget::default() },
         )
     }
@@ -115,8 +114,7 @@ const OTHERS: &str = "other acceptors decide";
 pub struct Memory {
     /// The requests of clients, for the invariant Validity. They follow from the calls that were made, so they add no states.
     asked: ClientRequests,
-    /// The digest of the value that the first server executed for each slot.
-    chosen: Vec<u64>,
+    votes: Tally<multi::Value<Command>>,
 }
 
 impl Watch<MultiPaxosNode> for Memory {
@@ -164,31 +162,7 @@ impl Watch<MultiPaxosNode> for Memory {
         if after.schedule().current().epoch() > 1 {
             seen.see(OTHERS);
         }
-        self.executed(after)
-    }
-}
-
-impl Memory {
-    /// Agreement: for each slot, this server executed what others did. (Where these scopes have crashes, two servers have to
-    /// vote for a value, so no crash can take back what was executed.)
-    fn executed(&mut self, node: &MultiPaxosNode) -> Result<(), Violation> {
-        for (slot, place) in (1..=node.chosen().0).map(Slot).zip(0..) {
-            let Some(vote) = node.acceptor().votes.get(&slot) else { continue };
-            let mut digest = Digest::new(5);
-            vote.value.hash(&mut digest);
-            match self.chosen.get(place) {
-                None => self.chosen.push(digest.finish()),
-                Some(known) if *known == digest.finish() => {}
-                Some(_) => {
-                    let story = format!(
-                        "{} executed {:?} for slot {slot}, where another value was chosen",
-                        node.id(),
-                        vote.value
-                    );
-                    return Err(Violation::new("Agreement", story));
-                }
-            }
-        }
-        Ok(())
+        let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
+        invariants::chosen(&mut self.votes, after, moment.effects, is_up)
     }
 }

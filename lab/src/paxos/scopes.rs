@@ -1,6 +1,9 @@
 //! What the model checker explores of Paxos, and the invariants that it checks at each step.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
-use synod_paxos::single::{PaxosEvent, invariants};
+use synod_paxos::{
+    Tally,
+    single::{PaxosEvent, invariants},
+};
 use synod_protocol::{Algorithm as _, Answer, ClientId, Effect, Input, NodeId, Violation};
 
 use super::{Paxos, PaxosNode, Proposal};
@@ -62,13 +65,13 @@ const OVERRULED: &str = "a ballot is overruled";
 const TWO: &str = "votes for two values stand side by side";
 const KNOWN: &str = "somebody is told another's value";
 
-/// The values that were proposed, for the invariant Validity. All others compare the nodes' present states, and the answers of
-/// clients are judged by the algorithm's promise. Which values were proposed follows from the calls that were made, so this
-/// memory adds no states.
+/// What the invariants speak of, and what the nodes' present states do not show. The answers of clients are judged by the
+/// algorithm's promise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
-    /// In ascending order.
+    /// The values that were proposed, in ascending order. They follow from the calls that were made, so they add no states.
     asked: Vec<Proposal>,
+    votes: Tally<Proposal>,
 }
 
 impl Watch<PaxosNode> for Memory {
@@ -96,6 +99,8 @@ impl Watch<PaxosNode> for Memory {
                 seen.see(TWO);
             }
         }
+        let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
+        invariants::chosen(&mut self.votes, after, is_up)?;
         for event in moment.events() {
             match event {
                 PaxosEvent::Learned { .. } => seen.see(CHOSEN),

@@ -5,9 +5,11 @@
 use alloc::{collections::BTreeSet, format, vec::Vec};
 use core::hash::{Hash, Hasher};
 
-use synod_protocol::{Caller, ClientId, Data, Digest, NodeId, Nodes, StateMachine, Violation};
+use synod_protocol::{Caller, ClientId, Data, Digest, Effect, NodeId, Nodes, StateMachine, Violation};
 
-use super::{MultiPaxos, Request, Slot, Value};
+use crate::{Ballot, Tally};
+
+use super::{MultiPaxos, Record, Request, Slot, Value};
 
 pub(crate) mod name {
     pub(crate) const AGREEMENT: &str = "Agreement";
@@ -71,6 +73,43 @@ pub fn agreement<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S>) -> Check
         return Err(Violation::new(name::AGREEMENT, story));
     }
     Ok(())
+}
+
+/// 1. The same of the votes, whether or not anybody has learned of them; and what this server has executed is chosen.
+///
+/// This is for a checker that calls it after each step and boot of a server, and sees no crashes. A server that is down may
+/// have lost its latest votes, so they count again only when it is back.
+///
+/// # Errors
+/// Quorums have voted for two values in one slot, or none has for a value that the server executed.
+pub fn chosen<S: StateMachine>(
+    tally: &mut Tally<Value<S::Command>>,
+    node: &MultiPaxos<S>,
+    effects: &[Effect<MultiPaxos<S>>],
+    is_up: impl Fn(NodeId) -> bool,
+) -> Checked {
+    let (id, acceptor) = (node.id(), node.acceptor());
+    let is_lost = |slot: Slot, ballot| {
+        slot > acceptor.cut && acceptor.votes.get(&slot).is_none_or(|vote| vote.ballot < ballot)
+    };
+    tally.retract_if(id, |slot, ballot| slot.is_some_and(|slot| is_lost(slot, ballot)));
+    for (slot, ballot, value) in effects.iter().flat_map(votes) {
+        tally.cast(id, (Some(slot), ballot), value, node.phase_2_of(slot))?;
+    }
+    tally.all_chosen_once(is_up)?;
+    let mut executed = acceptor.votes.range(..=node.chosen());
+    executed.try_for_each(|(slot, vote)| tally.learned(id, Some(*slot), &vote.value))
+}
+
+/// The votes that this effect writes.
+pub(crate) fn votes<S: StateMachine>(
+    effect: &Effect<MultiPaxos<S>>,
+) -> impl Iterator<Item = (Slot, Ballot, &Value<S::Command>)> {
+    let (ballot, first, values) = match effect {
+        Effect::Persist(Record::Voted { ballot, first, values, .. }) => (*ballot, *first, &**values),
+        _ => (Ballot::ZERO, Slot::ZERO, &[][..]),
+    };
+    values.iter().zip(first.0..).map(move |(value, slot)| (Slot(slot), ballot, value))
 }
 
 /// The name of this type in version 0.1.0.

@@ -27,9 +27,16 @@ pub enum MultiPaxosMessage<S: StateMachine> {
     /// The leader is alive, though its heartbeats may wait for a disk. This message waits for none, and promises nothing.
     Ping { ballot: Ballot },
     /// The answer to a `Ping`, which waits for no disk either.
+    ///
+    /// A `Ping` may leave before its ballot is durable, so after a crash an old pong may count for a ballot of the same
+    /// number. That only delays the leader's stepping down: a pong confirms no vote, read or lease.
     Pong { ballot: Ballot },
 }
 
+/// An acceptor's promise for all slots.
+///
+/// The ballot ties it to its `Prepare`. No crash makes a candidate use a ballot twice, because its own promise is durable before
+/// the `Prepare` leaves. A lost disk would, and Multi-Paxos does not survive one: the server must not come back under its name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Promise<S: StateMachine> {
@@ -56,6 +63,11 @@ pub struct Accept<C> {
     pub round: u64,
 }
 
+/// An acceptor's vote. It also confirms reads and grants a lease.
+///
+/// Ballot and slots tie the vote to its `Accept`, and ballot and round tie the confirmation. Rounds begin anew with each ballot,
+/// but a server leads a ballot only once: after a crash, or when it has stepped down, it needs a later one. Neither message is sent
+/// early, so both votes are durable when the leader counts this one. As for [`Promise`], no disk may be lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Accepted {
     pub ballot: Ballot,

@@ -290,6 +290,12 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
+    /// The phase-2 quorums of a slot, if this server knows which acceptors decide it.
+    pub(crate) fn phase_2_of(&self, slot: Slot) -> Option<&Quorum> {
+        let known = self.schedule.current().from..=self.executed.plus(self.config.window);
+        known.contains(&slot).then(|| &self.schedule.governing(slot).quorums.phase_2)
+    }
+
     /// The other servers of the address book; it borrows nothing, so that a server can change meanwhile.
     pub(crate) fn peers(&self) -> impl Iterator<Item = NodeId> + use<S> {
         let (me, servers) = (self.id, Arc::clone(&self.servers));

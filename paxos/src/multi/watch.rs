@@ -6,16 +6,16 @@ use synod_protocol::{
 };
 
 use crate::{
-    Ballot, QuorumSizes,
+    Ballot, QuorumSizes, Tally,
     history::{Fact, Promises, Unsynced, Written},
 };
 
 use super::{
-    MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Reconfiguration, Record, Request, Slot, Value,
+    MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Reconfiguration, Request, Slot, Value,
     invariants::{self, Checked, ClientRequests, name},
 };
 
-/// Watches each step of a run: what was proposed for each slot and in which ballot, who promised what, what
+/// Watches each step of a run: who voted for what in each slot and ballot, who promised what, what
 /// was executed.
 ///
 /// A step costs what it changed, not what there is. Now and then all that one moment can show is compared
@@ -23,12 +23,11 @@ use super::{
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
     asked: ClientRequests,
-    /// The value of each slot in each ballot.
-    proposed: BTreeMap<(Slot, Ballot), Fact<Value<S::Command>>>,
+    votes: Tally<Value<S::Command>>,
     /// The value that was executed in each slot.
     chosen: BTreeMap<Slot, Fact<Value<S::Command>>>,
     /// What a crash may take back of these two.
-    proposed_lately: Unsynced<(Slot, Ballot)>,
+    voted_lately: Unsynced<(Slot, Ballot)>,
     chosen_lately: Unsynced<Slot>,
     /// All slots up to here were executed for good: no crash takes that back.
     settled: Slot,
@@ -53,9 +52,9 @@ impl<S: StateMachine> Default for Watch<S> {
     fn default() -> Self {
         Watch {
             asked: ClientRequests::default(),
-            proposed: BTreeMap::new(),
+            votes: Tally::default(),
             chosen: BTreeMap::new(),
-            proposed_lately: Unsynced::default(),
+            voted_lately: Unsynced::default(),
             chosen_lately: Unsynced::default(),
             settled: Slot::ZERO,
             reads: BTreeMap::new(),
@@ -75,7 +74,7 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
         match &step.what {
             What::Sent { .. } => self.promises.see(step),
             What::Synced { records } => {
-                self.proposed_lately.synced(id, *records);
+                self.voted_lately.synced(id, *records);
                 self.chosen_lately.synced(id, *records);
             }
             What::Crashed { records } => self.crashed(id, *records),
@@ -93,9 +92,11 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
                         self.reads.entry(*caller).or_insert(self.settled);
                     }
                 }
+                let numbered = self.written.numbered(id, effects);
                 let written = self.written.count(id, effects);
-                self.did(step.number, id, written, effects)?;
+                self.did(step.number, id, effects)?;
                 if let Some(node) = nodes.get(id) {
+                    self.voted(node, numbered)?;
                     self.answered(node, effects)?;
                     self.executed(node, written)?;
                     self.steps += 1;
@@ -115,10 +116,8 @@ impl<S: StateMachine> Watch<S> {
     fn crashed(&mut self, node: NodeId, records: u64) {
         self.promises.crashed(node);
         self.reads.retain(|caller, _| caller.via != node);
-        for key in self.proposed_lately.crashed(node, records) {
-            if self.proposed.get(&key).is_some_and(|fact| !fact.survives(node, records)) {
-                self.proposed.remove(&key);
-            }
+        for (slot, ballot) in self.voted_lately.crashed(node, records) {
+            self.votes.retract(node, (Some(slot), ballot));
         }
         for slot in self.chosen_lately.crashed(node, records) {
             if self.chosen.get(&slot).is_some_and(|fact| !fact.survives(node, records)) {
@@ -127,14 +126,9 @@ impl<S: StateMachine> Watch<S> {
         }
     }
 
-    fn did(&mut self, step: u64, id: NodeId, written: u64, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
+    fn did(&mut self, step: u64, id: NodeId, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
         for (place, effect) in effects.iter().enumerate() {
             match effect {
-                Effect::Persist(Record::Voted { ballot, first, values, .. }) => {
-                    for (value, slot) in values.iter().zip(first.0..) {
-                        self.proposed(Slot(slot), *ballot, value, id, written)?;
-                    }
-                }
                 Effect::Send(_, MultiPaxosMessage::Promise(promise)) => {
                     self.promises.made(step, place, id, promise.ballot);
                 }
@@ -148,26 +142,29 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// 2. and 3.: what is proposed was asked for, and is the only value of its slot and ballot.
-    fn proposed(
+    /// 1. and 3.: a vote is for the only value of its slot and ballot, and chooses no second value.
+    fn voted<'a>(
         &mut self,
-        slot: Slot,
-        ballot: Ballot,
-        value: &Value<S::Command>,
-        id: NodeId,
-        written: u64,
+        node: &MultiPaxos<S>,
+        effects: impl Iterator<Item = (u64, &'a Effect<MultiPaxos<S>>)>,
     ) -> Checked {
-        if let Some(known) = self.proposed.get_mut(&(slot, ballot)) {
-            known.heard_from(id);
-            if known.what == *value {
-                return Ok(());
+        for (written, effect) in effects {
+            for (slot, ballot, value) in invariants::votes(effect) {
+                let key = (Some(slot), ballot);
+                if !self.votes.has(key) {
+                    self.proposed(slot, value, node.id())?;
+                }
+                if self.votes.cast(node.id(), key, value, node.phase_2_of(slot))? {
+                    self.voted_lately.wrote(node.id(), written, (slot, ballot));
+                    self.votes.chosen_once(key, |_| true)?;
+                }
             }
-            let story = format!(
-                "for slot {slot} in ballot {ballot}, {:?} was proposed; {id} proposed or accepted {value:?}",
-                known.what
-            );
-            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, story));
         }
+        Ok(())
+    }
+
+    /// 2.: what is proposed was asked for.
+    fn proposed(&mut self, slot: Slot, value: &Value<S::Command>, id: NodeId) -> Checked {
         self.asked.validity(id, slot, value)?;
         if let Value::Command { command, .. } = value
             && let Request::Reconfigure(Reconfiguration { quorums: QuorumSizes { phase_2: 1, .. }, .. }) =
@@ -175,8 +172,6 @@ impl<S: StateMachine> Watch<S> {
         {
             self.may_be_alone = true;
         }
-        self.proposed_lately.wrote(id, written, (slot, ballot));
-        self.proposed.insert((slot, ballot), Fact { what: value.clone(), owner: Some((id, written)) });
         Ok(())
     }
 
@@ -201,7 +196,7 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// 1.: what this server executed now is what was ever executed there.
+    /// 1.: what this server executed now is what was ever executed there, and a quorum has voted for it.
     fn executed(&mut self, node: &MultiPaxos<S>, written: u64) -> Checked {
         let id = node.id();
         let before = self.executed.insert(id, node.chosen()).unwrap_or_default();
@@ -214,6 +209,7 @@ impl<S: StateMachine> Watch<S> {
         for (slot, vote) in node.acceptor().votes.range(before.next()..=node.chosen()) {
             let is_settled = match self.chosen.get_mut(slot) {
                 None => {
+                    self.votes.learned(id, Some(*slot), &vote.value)?;
                     let owner = is_alone.then_some((id, written));
                     if is_alone {
                         self.chosen_lately.wrote(id, written, *slot);

@@ -6,6 +6,8 @@ use alloc::{format, vec::Vec};
 
 use synod_protocol::{Data, NodeId, Nodes, Violation};
 
+use crate::Tally;
+
 use super::Paxos;
 
 pub(crate) mod name {
@@ -57,6 +59,22 @@ pub fn agreement<V: Data>(a: &Paxos<V>, b: &Paxos<V>) -> Checked {
         return Err(Violation::new(name::AGREEMENT, story));
     }
     Ok(())
+}
+
+/// 1. The same of the votes, whether or not anybody has learned of them; and what this server has learned is chosen.
+///
+/// This is for a checker that calls it after each step and boot of a server, and sees no crashes. A server that is down may
+/// have lost its latest votes, so they count again only when it is back.
+///
+/// # Errors
+/// Quorums have voted for two values, or none has for the value that the server learned.
+pub fn chosen<V: Data>(tally: &mut Tally<V>, node: &Paxos<V>, is_up: impl Fn(NodeId) -> bool) -> Checked {
+    tally.retract_if(node.id(), |_, ballot| node.vote().is_none_or(|vote| vote.ballot < ballot));
+    if let Some(vote) = node.vote() {
+        tally.cast(node.id(), (None, vote.ballot), &vote.value, Some(&node.quorums.phase_2))?;
+    }
+    tally.all_chosen_once(is_up)?;
+    node.chosen().map_or(Ok(()), |learned| tally.learned(node.id(), None, &learned.value))
 }
 
 /// 2. What is proposed, a client asked for.

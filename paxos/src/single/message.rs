@@ -12,10 +12,16 @@ pub enum PaxosMessage<V> {
     Prepare { ballot: Ballot },
     /// "… a promise not to accept any more proposals numbered less than n and with the highest-numbered
     /// proposal (if any) that it has accepted" (phase 1b).
+    ///
+    /// The ballot ties it to its `Prepare`. No crash makes a proposer use a ballot twice, because the ballot is durable
+    /// before the `Prepare` leaves. A lost disk would, and Paxos does not survive one.
     Promise { ballot: Ballot, vote: Option<Vote<V>> },
     /// "Then it sends an accept request … with a value v" (phase 2a).
     Accept { ballot: Ballot, value: V },
     /// An acceptor voted; it tells all learners (phase 2b).
+    ///
+    /// A ballot has one value, and the vote is durable before this leaves. So it is true however late it comes, and it
+    /// counts only with votes of the same ballot.
     Accepted { ballot: Ballot, value: V },
     /// "It is probably a good idea to abandon a proposal if some proposer has begun trying to issue a
     /// higher-numbered one … the acceptor should probably inform the proposer" (§2.2). An optimisation.

@@ -4,16 +4,16 @@ use alloc::{collections::BTreeMap, format, vec::Vec};
 use synod_protocol::{Data, Effect, Input, NodeId, Nodes, Observer, Place, Step, Violation, What};
 
 use crate::{
-    Ballot,
-    history::{Fact, Promises, Written},
+    Ballot, Tally,
+    history::{Fact, Promises, Unsynced, Written},
 };
 
 use super::{
-    Paxos, PaxosMessage,
+    Paxos, PaxosMessage, Record, Vote,
     invariants::{self, Checked, name},
 };
 
-/// Watches each step of a run: what was ever proposed, in which ballot, who promised what, what was learned.
+/// Watches each step of a run: what was ever proposed, in which ballot, who promised and voted for what, what was learned.
 #[derive(Clone, Debug)]
 pub struct Watch<V> {
     /// What clients proposed.
@@ -21,6 +21,9 @@ pub struct Watch<V> {
     /// The value of each ballot.
     proposed: BTreeMap<Ballot, Fact<V>>,
     promises: Promises,
+    votes: Tally<V>,
+    /// The ballots of the votes that a crash may take back.
+    voted_lately: Unsynced<Ballot>,
     /// What each server learned.
     learned: BTreeMap<NodeId, Fact<V>>,
     /// What was learned for good.
@@ -35,6 +38,8 @@ impl<V> Default for Watch<V> {
             asked: Vec::new(),
             proposed: BTreeMap::new(),
             promises: Promises::default(),
+            votes: Tally::default(),
+            voted_lately: Unsynced::default(),
             learned: BTreeMap::new(),
             chosen: None,
             written: Written::default(),
@@ -47,6 +52,7 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
         let Place::Node(id) = step.place else { return Ok(()) };
         match &step.what {
             What::Booted { records, .. } => self.written.booted(id, *records),
+            What::Synced { records } => self.voted_lately.synced(id, *records),
             What::Crashed { records } => self.crashed(id, *records),
             What::Sent { .. } => self.promises.see(step),
             What::Handled { input, effects, .. } => {
@@ -55,9 +61,11 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
                 {
                     self.asked.push(value.clone());
                 }
+                let numbered = self.written.numbered(id, effects);
                 let written = self.written.count(id, effects);
                 self.did(step.number, id, written, effects)?;
                 if let Some(node) = nodes.get(id) {
+                    self.voted(node, numbered)?;
                     self.learned(node, written)?;
                 }
                 return invariants::check(nodes);
@@ -71,6 +79,9 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
 impl<V: Data> Watch<V> {
     fn crashed(&mut self, node: NodeId, records: u64) {
         self.promises.crashed(node);
+        for ballot in self.voted_lately.crashed(node, records) {
+            self.votes.retract(node, (None, ballot));
+        }
         self.proposed.retain(|_, fact| fact.survives(node, records));
         if let Some(fact) = self.learned.remove(&node)
             && fact.survives(node, records)
@@ -118,7 +129,25 @@ impl<V: Data> Watch<V> {
         Ok(())
     }
 
-    /// 1.: whoever learned a value, in this life or an earlier one, learned this one.
+    /// 1.: no vote chooses a second value. An acceptor has voted when it writes its vote or tells of it, whichever is first.
+    fn voted<'a>(
+        &mut self,
+        node: &Paxos<V>,
+        effects: impl Iterator<Item = (u64, &'a Effect<Paxos<V>>)>,
+    ) -> Checked {
+        for (written, effect) in effects {
+            if let Effect::Persist(Record::Voted(Vote { ballot, value }))
+            | Effect::Send(_, PaxosMessage::Accepted { ballot, value }) = effect
+                && self.votes.cast(node.id(), (None, *ballot), value, Some(&node.quorums.phase_2))?
+            {
+                self.voted_lately.wrote(node.id(), written, *ballot);
+                self.votes.chosen_once((None, *ballot), |_| true)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// 1.: whoever learned a value, in this life or an earlier one, learned this one, and a quorum has voted for it.
     fn learned(&mut self, node: &Paxos<V>, written: u64) -> Checked {
         let Some(learned) = node.chosen() else { return Ok(()) };
         if self.learned.contains_key(&node.id()) {
@@ -129,6 +158,7 @@ impl<V: Data> Watch<V> {
             let story = format!("{} learned {:?}, where {other:?} had been chosen", node.id(), learned.value);
             return Err(Violation::new(name::AGREEMENT, story));
         }
+        self.votes.learned(node.id(), None, &learned.value)?;
         let owner = Some((node.id(), written));
         self.learned.insert(node.id(), Fact { what: learned.value.clone(), owner });
         Ok(())

@@ -204,6 +204,7 @@ fn the_last_ballot_decides() {
     let mut synod = synod(3);
     synod.call(1, 1, 1, 7);
     synod.hand(2, 1, Word::Accept { ballot: last, value: 7 });
+    synod.hand(2, 3, Word::Accept { ballot: last, value: 7 });
     synod.hand(3, 1, Word::Accepted { ballot: last, value: 7 });
     assert_eq!(synod.node(1).chosen().map(|vote| vote.value), Some(7));
     // Another value in the same ballot is nonsense, and so is a promise of the ballot after the last.

@@ -8,7 +8,7 @@ use synod_paxos::{
 };
 use synod_protocol::Answer;
 
-use crate::servers::{DONE, Replicas, Wire, b, campaign, led_with, n, put, settle};
+use crate::servers::{DONE, Replicas, Watches, Wire, b, campaign, elect, led_with, n, put, settle};
 
 const WINDOW: u64 = 4;
 
@@ -35,7 +35,7 @@ fn accept(ballot: Ballot, first: u64, values: usize, chosen: u64) -> Wire {
 }
 
 /// All messages arrive, and none is left after so many.
-fn is_quiet_within(replicas: &mut Replicas, messages: usize) -> bool {
+fn is_quiet_within(replicas: &mut Replicas<impl Watches>, messages: usize) -> bool {
     for _ in 0..messages {
         if replicas.kinds_on_the_way().is_empty() {
             return true;
@@ -145,7 +145,7 @@ fn slot() -> impl Strategy<Value = u64> {
 }
 
 /// The others have few holes to fill, and serve their clients.
-fn they_go_on(replicas: &mut Replicas) -> Result<(), TestCaseError> {
+fn they_go_on(replicas: &mut Replicas<impl Watches>) -> Result<(), TestCaseError> {
     prop_assert!(is_quiet_within(replicas, 300));
     let no_ops = |event| match event {
         (2, MultiPaxosEvent::Proposed { no_ops, .. }) => no_ops,
@@ -166,7 +166,9 @@ proptest! {
     fn a_leader_that_lies_keeps_nobody_busy(
         lies in vec((2u32..4, slot(), 0usize..6, prop_oneof![Just(0), slot()]), 0..20),
     ) {
-        let mut replicas = led_with(config());
+        // The watch would object that followers believe a slot to be chosen which is not.
+        let mut replicas = Replicas::<()>::with(config(), 3, multi::invariants::check);
+        elect(&mut replicas, 1);
         settle(&mut replicas, 1);
         for (to, first, values, chosen) in lies {
             replicas.hand(1, to, accept(b(1, 1), first, values, chosen));

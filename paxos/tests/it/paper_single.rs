@@ -164,7 +164,10 @@ fn votes_of_different_ballots_do_not_add_up() {
     synod.call(2, 1, 1, 7);
     synod.hand(2, 1, Word::Accepted { ballot: b(1, 2), value: 7 });
     synod.hand(3, 1, Word::Accepted { ballot: b(2, 3), value: 7 });
-    synod.hand(4, 1, Word::Accepted { ballot: b(3, 4), value: 7 });
+    for acceptor in [2, 3, 5] {
+        synod.hand(4, acceptor, Word::Accept { ballot: b(3, 4), value: 7 });
+    }
+    synod.hand(5, 1, Word::Accepted { ballot: b(3, 4), value: 7 });
     assert_eq!(synod.node(1).chosen(), None);
     synod.hand(2, 1, Word::Accepted { ballot: b(3, 4), value: 7 });
     synod.hand(3, 1, Word::Accepted { ballot: b(3, 4), value: 7 });

@@ -6,7 +6,7 @@ use synod_paxos::{
     single::{self, Paxos, PaxosMessage},
 };
 use synod_protocol::{
-    Message, NodeId,
+    Message, NodeId, Observer,
     by_hand::{Cluster, Envelope},
 };
 
@@ -15,10 +15,14 @@ pub(crate) type Synod = Cluster<Paxos<u32>, single::Watch<u32>>;
 pub(crate) type Word = PaxosMessage<u32>;
 
 /// Servers that replicate a store.
-pub(crate) type Replicas = Cluster<MultiPaxos<Store>, multi::Watch<Store>>;
+pub(crate) type Replicas<W = multi::Watch<Store>> = Cluster<MultiPaxos<Store>, W>;
 pub(crate) type Wire = MultiPaxosMessage<Store>;
 pub(crate) type Request = multi::Request<Command>;
 pub(crate) type Response = multi::Response<Output>;
+
+/// An observer of replicas: their watch, or `()` where a test makes a server lie.
+pub(crate) trait Watches: Observer<MultiPaxos<Store>> + Default {}
+impl<W: Observer<MultiPaxos<Store>> + Default> Watches for W {}
 
 pub(crate) fn n(id: u32) -> NodeId {
     NodeId(id)
@@ -88,13 +92,13 @@ pub(crate) fn led_with(config: multi::Config) -> Replicas {
 }
 
 /// Makes the node a candidate, and delivers what it takes: everyone else has lost their leader by then.
-pub(crate) fn elect(replicas: &mut Replicas, id: u32) {
+pub(crate) fn elect(replicas: &mut Replicas<impl Watches>, id: u32) {
     campaign(replicas, id);
     replicas.deliver();
 }
 
 /// The same, with its messages still on their way.
-pub(crate) fn campaign(replicas: &mut Replicas, id: u32) {
+pub(crate) fn campaign(replicas: &mut Replicas<impl Watches>, id: u32) {
     for voter in replicas.ids() {
         if replicas.is_up(voter) && replicas.is_armed(voter, multi::Timer::LeaderContact) {
             replicas.fire(voter, multi::Timer::LeaderContact);
@@ -104,7 +108,7 @@ pub(crate) fn campaign(replicas: &mut Replicas, id: u32) {
 }
 
 /// Heartbeats until everybody who can be reached knows what the leader knows.
-pub(crate) fn settle(replicas: &mut Replicas, leader: u32) {
+pub(crate) fn settle(replicas: &mut Replicas<impl Watches>, leader: u32) {
     for _ in 0..4 {
         replicas.fire(leader, multi::Timer::Heartbeat);
         replicas.deliver();

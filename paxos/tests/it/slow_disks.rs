@@ -1,8 +1,8 @@
 //! Elections that back off, and what pings do and do not stand for.
 use synod_paxos::multi::{MultiPaxosEvent, Timer};
-use synod_protocol::Effect;
+use synod_protocol::{Answer, Effect};
 
-use crate::servers::{Replicas, b, campaign, elect, executed, get, led, put, replicas, settle};
+use crate::servers::{DONE, Replicas, b, campaign, elect, executed, get, led, n, put, replicas, settle};
 
 /// n1 begins a ballot that nobody hears of. Returns how many milliseconds it waits at least.
 fn fails(replicas: &mut Replicas) -> Option<u128> {
@@ -30,6 +30,29 @@ fn only_a_follower_that_is_late_is_pinged() {
     settle(&mut replicas, 1);
     replicas.fire(1, Timer::Heartbeat);
     assert_eq!(replicas.kinds_on_the_way(), [(1, 2, "Accept"), (1, 3, "Accept"), (1, 3, "Ping")]);
+}
+
+/// The leader's disk hangs, and it does not reach n3. Its pings keep n2 from helping n3, but not for ever.
+#[test]
+fn a_leader_with_a_hung_disk_and_a_cut_link_is_replaced() {
+    let mut replicas = led(3);
+    replicas.slow_disk(1);
+    replicas.call(1, 1, 1, put(1, 1));
+    let mut checks = 0;
+    while replicas.node(1).is_leader() && checks < 100 {
+        replicas.fire(1, Timer::Heartbeat);
+        replicas.fire(1, Timer::Heartbeat);
+        replicas.drop_if(|it| it.to == n(3));
+        replicas.deliver();
+        replicas.fire(1, Timer::CheckQuorum);
+        checks += 1;
+    }
+    assert_eq!(checks, 9);
+    replicas.isolate(1);
+    elect(&mut replicas, 3);
+    let call = replicas.call(3, 2, 1, put(1, 2));
+    replicas.deliver();
+    assert_eq!(replicas.answers_to(call), [&Answer::Done(DONE)]);
 }
 
 #[test]

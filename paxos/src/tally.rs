@@ -1,0 +1,139 @@
+//! What is chosen, whether or not a server knows it: an observer's count of all votes.
+use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
+
+use synod_protocol::{Data, NodeId, Quorum, Violation};
+
+use crate::{
+    Ballot,
+    multi::Slot,
+    single::invariants::{Checked, name},
+};
+
+/// An instance of Paxos: a slot of the log, or `None` in single-decree Paxos, which has one instance.
+pub(crate) type Instance = Option<Slot>;
+
+/// Every vote that was cast, and that no crash has taken back.
+///
+/// A value is chosen when a phase-2 quorum has voted for it in one ballot (§2.2). The acceptors' states do not show that, because
+/// each keeps only its latest vote.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Tally<V>(BTreeMap<(Instance, Ballot), Proposal<V>>);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Proposal<V> {
+    value: V,
+    /// In ascending order, and never empty.
+    voters: Vec<NodeId>,
+    /// The phase-2 quorums of the instance; `None` if no voter knew which acceptors decide its slot.
+    quorum: Option<Quorum>,
+}
+
+impl<V> Proposal<V> {
+    fn is_chosen(&self, counts: &impl Fn(NodeId) -> bool) -> bool {
+        let has_voted = |member| self.voters.contains(&member) && counts(member);
+        self.quorum.as_ref().is_some_and(|quorum| quorum.reached(has_voted))
+    }
+}
+
+/// Not derived: that would ask for `V: Default`.
+impl<V> Default for Tally<V> {
+    fn default() -> Self {
+        Tally(BTreeMap::new())
+    }
+}
+
+impl<V: Data> Tally<V> {
+    /// Whether anybody has voted in this ballot.
+    pub(crate) fn has(&self, key: (Instance, Ballot)) -> bool {
+        self.0.contains_key(&key)
+    }
+
+    /// Counts a vote, and returns whether it is new.
+    ///
+    /// # Errors
+    /// Somebody has voted for another value in this ballot.
+    pub(crate) fn cast(
+        &mut self,
+        voter: NodeId,
+        key @ (instance, ballot): (Instance, Ballot),
+        value: &V,
+        quorum: Option<&Quorum>,
+    ) -> Result<bool, Violation> {
+        let first = || Proposal { value: value.clone(), voters: Vec::new(), quorum: None };
+        let proposal = self.0.entry(key).or_insert_with(first);
+        if proposal.value != *value {
+            let (slot, known) = (for_slot(instance), &proposal.value);
+            let story =
+                format!("{slot}in ballot {ballot}, {known:?} was proposed; {voter} voted for {value:?}");
+            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, story));
+        }
+        if proposal.quorum.is_none() {
+            proposal.quorum = quorum.cloned();
+        }
+        let place = proposal.voters.binary_search(&voter).err();
+        Ok(place.map(|place| proposal.voters.insert(place, voter)).is_some())
+    }
+
+    /// A crash has lost the record of this vote, so nobody has heard of it.
+    pub(crate) fn retract(&mut self, voter: NodeId, key: (Instance, Ballot)) {
+        let Some(proposal) = self.0.get_mut(&key) else { return };
+        proposal.voters.retain(|other| *other != voter);
+        if proposal.voters.is_empty() {
+            self.0.remove(&key);
+        }
+    }
+
+    /// Retracts the votes that this acceptor has lost, for a checker that sees no crashes.
+    pub(crate) fn retract_if(&mut self, voter: NodeId, is_lost: impl Fn(Instance, Ballot) -> bool) {
+        self.0.retain(|&(instance, ballot), proposal| {
+            proposal.voters.retain(|other| *other != voter || !is_lost(instance, ballot));
+            !proposal.voters.is_empty()
+        });
+    }
+
+    /// "Only a single value is chosen" (§2.1), by the votes of the acceptors that count.
+    ///
+    /// If this ballot has chosen, it is compared with the nearest ballot on either side that has, too. Those agree with all others.
+    pub(crate) fn chosen_once(
+        &self,
+        key @ (instance, ballot): (Instance, Ballot),
+        counts: impl Fn(NodeId) -> bool,
+    ) -> Checked {
+        let Some(ours) = self.0.get(&key).filter(|it| it.is_chosen(&counts)) else { return Ok(()) };
+        let is_chosen = |(_, it): &(_, &Proposal<V>)| it.is_chosen(&counts);
+        let before = self.0.range((instance, Ballot::ZERO)..key).rfind(is_chosen);
+        let after = self.0.range(key..).skip(1).take_while(|((of, _), _)| *of == instance).find(is_chosen);
+        let Some(((_, other), theirs)) =
+            before.into_iter().chain(after).find(|(_, it)| it.value != ours.value)
+        else {
+            return Ok(());
+        };
+        let story = format!(
+            "{}two values are chosen: a quorum voted for {:?} in ballot {other}, and one for {:?} in ballot {ballot}",
+            for_slot(instance),
+            theirs.value,
+            ours.value
+        );
+        Err(Violation::new(name::AGREEMENT, story))
+    }
+
+    /// The same for every ballot.
+    pub(crate) fn all_chosen_once(&self, counts: impl Fn(NodeId) -> bool) -> Checked {
+        self.0.keys().rev().try_for_each(|key| self.chosen_once(*key, &counts))
+    }
+
+    /// "A process never learns that a value has been chosen unless it actually has been" (§2.1).
+    pub(crate) fn learned(&self, learner: NodeId, instance: Instance, value: &V) -> Checked {
+        let mut ballots = self.0.range((instance, Ballot::ZERO)..).take_while(|((of, _), _)| *of == instance);
+        if ballots.any(|(_, it)| it.value == *value && (it.quorum.is_none() || it.is_chosen(&|_| true))) {
+            return Ok(());
+        }
+        let slot = for_slot(instance);
+        let story = format!("{slot}{learner} learned {value:?}, for which no quorum has voted in one ballot");
+        Err(Violation::new(name::AGREEMENT, story))
+    }
+}
+
+fn for_slot(instance: Instance) -> String {
+    instance.map(|slot| format!("for slot {slot}, ")).unwrap_or_default()
+}
