@@ -9,9 +9,10 @@
 //! | AC5 | Termination | once failures are repaired, everybody decides |
 //!
 //! The first four are about a whole run, and [`crate::Watch`] checks them. In Paxos Commit a leader has a yes when
-//! that vote is chosen. The fifth is about the end of a run: after the heal, whoever is up and has promised something
-//! must come to know how it ended (`Algorithm::unsettled` on floor 3, and `live.cfg` of the specs). This module checks
-//! what the states of one moment can show.
+//! that vote is chosen, and [`Tally`](crate::paxos_commit::Tally) extends AC1 and AC2 to what the acceptors took. The fifth
+//! is about the end of a run: after the heal, whoever is up and has promised something must come to know how it ended
+//! (`Algorithm::unsettled` on floor 3, and `live.cfg` of the specs). This module checks what the states of one moment
+//! can show.
 use alloc::{
     borrow::ToOwned,
     collections::BTreeSet,

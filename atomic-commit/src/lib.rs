@@ -62,6 +62,7 @@
 //! Locks are no-wait: there is no queue for them, and no deadlock. There are no savepoints and no reads of a snapshot;
 //! read-only participants take part in both phases, since to let a read lock go before everybody has prepared would
 //! break two-phase locking. No tree of coordinators, no heuristic decisions, no presumed commit. The members are fixed.
+//! No protocol survives a lost disk: the node would forget its votes, its decisions, and the names that it has used.
 //! Sessions do not expire; in Paxos Commit, an acceptor that misses a `Forget` keeps those votes.
 #![no_std]
 extern crate alloc;

@@ -51,6 +51,10 @@ use leader::Leading;
 mod acceptor;
 mod participant;
 
+mod tally;
+pub(crate) use tally::Proposal;
+pub use tally::Tally;
+
 /// A node: it leads transactions, holds a part of the keys, and is an acceptor.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PaxosCommit {
@@ -195,6 +199,10 @@ impl Protocol for PaxosCommit {
 
     fn locks(&self) -> &Locks {
         &self.locks
+    }
+
+    fn acceptor(&self) -> Option<&Persistent> {
+        Some(&self.persistent)
     }
 }
 

@@ -4,8 +4,8 @@ use alloc::sync::Arc;
 use synod_protocol::{Effect, Node, NodeId};
 
 use crate::{
-    Branches, CommitEvent, Config, Locks, Response, Transaction, TxnId, View, store::BranchRecord,
-    transaction::Decision,
+    Branches, CommitEvent, Config, Locks, Response, Transaction, TxnId, View, paxos_commit,
+    store::BranchRecord, transaction::Decision,
 };
 
 /// A protocol for atomic commit, seen from outside.
@@ -29,6 +29,11 @@ pub trait Protocol:
     fn config(&self) -> &Config;
     fn branches(&self) -> &Branches;
     fn locks(&self) -> &Locks;
+
+    /// The node's state as an acceptor, in a protocol that has acceptors.
+    fn acceptor(&self) -> Option<&paxos_commit::Persistent> {
+        None
+    }
 }
 
 /// A fact that the properties are about.

@@ -3,14 +3,16 @@ use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
     sync::Arc,
+    vec::Vec,
 };
 use core::marker::PhantomData;
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation, What};
 
 use crate::{
-    Fact, Protocol, TxnId,
+    CommitEvent, Fact, Protocol, TxnId,
     invariants::{self, Checked, name},
+    paxos_commit::{Proposal, Tally},
     transaction::Decision,
 };
 
@@ -23,6 +25,7 @@ use crate::{
 pub struct Watch<N> {
     transactions: BTreeMap<TxnId, Known>,
     disks: BTreeMap<NodeId, Disk>,
+    tally: Tally,
     steps: u64,
     of: PhantomData<fn(&N)>,
 }
@@ -48,6 +51,10 @@ enum Role {
 struct Disk {
     written: u64,
     unsynced: VecDeque<(u64, TxnId)>,
+    /// The same for what the node took as an acceptor.
+    taken: VecDeque<(u64, TxnId, Proposal)>,
+    /// The transactions of which the node has heard a yes since it booted. A crash makes it forget these.
+    heard: Vec<TxnId>,
 }
 
 /// How many steps of nodes lie between two checks of all locks. They are checked after each of the first steps as well,
@@ -56,7 +63,8 @@ const MOMENT_EVERY: u64 = 64;
 
 impl<N> Default for Watch<N> {
     fn default() -> Self {
-        Watch { transactions: BTreeMap::new(), disks: BTreeMap::new(), steps: 0, of: PhantomData }
+        let (transactions, disks) = (BTreeMap::new(), BTreeMap::new());
+        Watch { transactions, disks, tally: Tally::default(), steps: 0, of: PhantomData }
     }
 }
 
@@ -65,11 +73,12 @@ impl<N: Protocol> Observer<N> for Watch<N> {
         let Place::Node(id) = step.place else { return Ok(()) };
         match &step.what {
             What::Booted { records, effects, .. } => {
-                self.disks.insert(id, Disk { written: *records, unsynced: VecDeque::new() });
+                self.disks.insert(id, Disk { written: *records, ..Disk::default() });
                 self.effects(id, effects)
             }
             What::Handled { effects, .. } => {
                 self.effects(id, effects)?;
+                nodes.get(id).map_or(Ok(()), |node| self.chosen(id, node, effects))?;
                 self.steps += 1;
                 match self.steps < MOMENT_EVERY || self.steps.is_multiple_of(MOMENT_EVERY) {
                     true => invariants::check(nodes),
@@ -77,10 +86,9 @@ impl<N: Protocol> Observer<N> for Watch<N> {
                 }
             }
             What::Synced { records } => {
-                let unsynced = &mut self.disks.entry(id).or_default().unsynced;
-                while unsynced.front().is_some_and(|(needs, _)| needs <= records) {
-                    unsynced.pop_front();
-                }
+                let Disk { unsynced, taken, .. } = self.disks.entry(id).or_default();
+                while unsynced.pop_front_if(|(needs, _)| *needs <= *records).is_some() {}
+                while taken.pop_front_if(|(needs, ..)| *needs <= *records).is_some() {}
                 Ok(())
             }
             What::Crashed { records } => {
@@ -106,6 +114,26 @@ impl<N: Protocol> Watch<N> {
         Ok(())
     }
 
+    /// In Paxos Commit, no instance chooses two votes, and a decision follows from the votes that are chosen.
+    fn chosen(&mut self, id: NodeId, node: &N, effects: &[Effect<N>]) -> Checked {
+        for effect in effects {
+            match *effect {
+                Effect::Event(CommitEvent::Accepted { txn, .. }) => {
+                    // Such a step writes one record.
+                    let Disk { written, taken, .. } = self.disks.entry(id).or_default();
+                    taken.extend(self.tally.count(id, node, txn).into_iter().map(|new| (*written, txn, new)));
+                    self.tally.chosen_once(node, txn, &|_| true)?;
+                }
+                Effect::Event(CommitEvent::Decided { txn, decision }) => {
+                    let participants = self.transactions.get(&txn).and_then(|it| it.participants.as_deref());
+                    self.tally.decided(node, txn, decision, participants.unwrap_or_default())?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
     fn learn(&mut self, id: NodeId, needs: u64, fact: Fact) -> Checked {
         let txn = fact.txn();
         let known = self.transactions.entry(txn).or_default();
@@ -118,6 +146,7 @@ impl<N: Protocol> Watch<N> {
             Fact::GotVote { from, yes, .. } => {
                 if yes {
                     known.heard.entry(id).or_default().insert(from);
+                    self.disks.entry(id).or_default().heard.push(txn);
                 }
                 Ok(())
             }
@@ -154,15 +183,18 @@ impl<N: Protocol> Watch<N> {
     }
 
     fn crashed(&mut self, id: NodeId, records: u64) {
-        let Disk { unsynced, .. } = self.disks.remove(&id).unwrap_or_default();
+        let Disk { unsynced, taken, heard, .. } = self.disks.remove(&id).unwrap_or_default();
+        for (_, txn, proposal) in taken.into_iter().filter(|(needs, ..)| *needs > records) {
+            self.tally.retract(id, txn, proposal);
+        }
         for (_, txn) in unsynced.into_iter().filter(|(needs, _)| *needs > records) {
             let Some(known) = self.transactions.get_mut(&txn) else { continue };
             known.yes.retain(|node, needs| *node != id || *needs <= records);
             known.decisions.retain(|(node, _), (needs, _)| *node != id || *needs <= records);
         }
-        self.transactions.values_mut().for_each(|known| {
-            known.heard.remove(&id);
-        });
+        for txn in heard {
+            self.transactions.entry(txn).or_default().heard.remove(&id);
+        }
     }
 }
 

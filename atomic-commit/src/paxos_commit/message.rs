@@ -40,6 +40,8 @@ pub enum Body {
         /// prepared, and was when it heard `Outdated`.
         not_over: Option<u64>,
     },
+    /// An acceptor's promise. Transaction and ballot tie it to its `Phase1a`. No crash makes a leader begin a ballot twice,
+    /// because its own promise is durable before it asks. A lost disk would, and the protocol does not survive one.
     Phase1b {
         ballot: Ballot,
         accepted: BTreeMap<NodeId, (Ballot, Vote)>,
@@ -51,6 +53,8 @@ pub enum Body {
         votes: Votes,
         leader: NodeId,
     },
+    /// An acceptor has these votes on disk. An instance has one vote in a ballot, so this is true however late it comes. Any
+    /// number of leaders may count it in ballot 0, where the participant's own record keeps its vote the same.
     Phase2b {
         ballot: Ballot,
         votes: Votes,
@@ -61,13 +65,15 @@ pub enum Body {
     },
     /// An acceptor has forgotten calls of this client with this number or a higher one. It has nothing of this
     /// transaction, and cannot tell whether it ever had: it takes part only if it hears that the transaction is not over.
+    ///
+    /// `taken_up` ties the leader's answer to this message. It is durable, and grows whenever a late answer could do harm.
     Outdated {
         /// How often the acceptor has taken part in an outdated transaction until now.
         taken_up: u64,
     },
     Commit,
     Abort,
-    /// A participant has the decision on disk.
+    /// A participant has the decision on disk. A transaction has one decision, so this counts for any leader at any time.
     Ack,
     /// All participants have the decision on disk, so acceptors may forget the transaction when its client has made a
     /// later call.

@@ -30,16 +30,20 @@ pub enum Body {
     /// The coordinator asks: can you commit this?
     Prepare(Arc<Branch>),
     /// Yes, and this is what the branch's reads see.
+    ///
+    /// The transaction's name ties a vote to its `Prepare`. A call is begun once, because its beginning is durable before the
+    /// `Prepare` leaves. Only a lost disk repeats a name, and the protocol does not survive one.
     VoteYes {
         reads: Vec<List>,
     },
     VoteNo,
     /// All voted yes.
     PreCommit,
+    /// A participant has the pre-commit on disk. It is tied to its transaction as a vote is, and stays true however late it comes.
     PreAck,
     Commit,
     Abort,
-    /// A participant has the decision on disk.
+    /// A participant has the decision on disk. That, too, stays true however late it comes.
     Ack,
     /// A node that took over, or came back, asks how far the transaction is.
     AskState {
@@ -47,6 +51,9 @@ pub enum Body {
         was_down: bool,
     },
     /// The answer to `AskState`: how things stand at the sender, and whether it was down since it took part.
+    ///
+    /// Only time ties it to its question: an answer to an earlier question about the transaction would count as well. The
+    /// protocol assumes a synchronous network, in which each answer arrives before its receiver concludes or asks again.
     State {
         standing: Standing,
         was_down: bool,

@@ -19,6 +19,9 @@ pub enum Body {
     /// The coordinator asks: can you commit this?
     Prepare(Arc<Branch>),
     /// Yes, and this is what the branch's reads see.
+    ///
+    /// The transaction's name ties a vote to its `Prepare`. The name has the coordinator's life in it, which is durable before
+    /// the `Prepare` leaves, and a call runs once in a life. Only a lost disk repeats a name, and the protocol does not survive one.
     VoteYes {
         reads: Vec<List>,
     },
@@ -26,7 +29,7 @@ pub enum Body {
     Commit,
     Abort,
     /// A participant has the commit on disk. (An abort is not acknowledged: a participant that missed it asks, and is
-    /// told the same.)
+    /// told the same.) It is tied to its transaction as a vote is, and stays true however late it comes.
     Ack,
     /// A participant in doubt asks the coordinator and the other participants.
     Inquire,

@@ -1,13 +1,14 @@
-//! What the watch remembers of a node that crashed: all that rests on records which survived.
+//! What the watch remembers of a node that crashed, which is all that rests on records which survived; and which votes it
+//! takes for chosen.
 use std::sync::Arc;
 
 use synod_atomic_commit::{
-    Branch, BranchRecord, CommitEvent, Decision, TxnId, Watch,
-    paxos_commit::{PaxosCommit, Record},
+    Ballot, Branch, BranchRecord, CommitEvent, Decision, TxnId, Watch,
+    paxos_commit::{Body, PaxosCommit, PaxosCommitMessage, Record, Tally, Vote},
 };
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Time, Violation, What};
 
-use crate::cluster::{append, asked, n};
+use crate::cluster::{Cluster, append, asked, n};
 
 fn see(watch: &mut Watch<PaxosCommit>, id: NodeId, what: What<'_, PaxosCommit>) -> Result<(), Violation> {
     watch.observe(&Step { number: 0, at: Time::ZERO, place: Place::Node(id), what }, Nodes::new(&[]))
@@ -51,4 +52,64 @@ fn a_decision_that_was_told_is_remembered() {
 fn a_decision_that_nobody_can_have_heard_of_is_not() {
     assert!(!is_found(None, 0));
     assert!(!is_found(Some(0), 0));
+}
+
+/// n1 is the only participant, and its yes is on its way to the acceptors. n3 leads.
+fn voted() -> (Cluster<PaxosCommit>, TxnId) {
+    let ops = [append(0, 7)];
+    let mut cluster = Cluster::<PaxosCommit>::new(3);
+    cluster.expect_violations();
+    cluster.call(3, 3, 1, &ops);
+    cluster.deliver_kind("Prepare");
+    (cluster, asked(3, 1, &ops))
+}
+
+/// Shows these nodes to a tally, as the model checker does after their steps.
+fn follow(tally: &mut Tally, cluster: &Cluster<PaxosCommit>, ids: [u32; 2]) -> Result<(), Violation> {
+    ids.into_iter().try_for_each(|id| tally.follow(n(id), cluster.node(id), |_| true))
+}
+
+/// n1 and n2 take the yes, unless n2 loses it in a crash. Then n3 and n2 take a no in a later ballot, and no leader hears of
+/// any of it. Returns what the watch found, and what the model checker's tally did.
+fn yes_and_then_no(keeps_the_yes: bool) -> (Vec<Violation>, Vec<Violation>) {
+    let ((mut cluster, txn), mut tally) = (voted(), Tally::default());
+    cluster.deliver_kind_to("Phase2a", 1);
+    if keeps_the_yes {
+        cluster.deliver_kind_to("Phase2a", 2);
+    } else {
+        cluster.lose_if(|it| it.to != n(2));
+        cluster.crash_over(2, 0).expect("the yes is on its way to n2");
+        cluster.restart(2);
+    }
+    follow(&mut tally, &cluster, [1, 2]).expect("one vote is chosen at most");
+    let (ballot, votes) = (Ballot { round: 1, leader: Some(n(3)) }, [(n(1), Vote::Aborted)].into());
+    let no = PaxosCommitMessage { txn, body: Body::Phase2a { ballot, votes, leader: n(3) } };
+    cluster.hand(3, 3, no.clone());
+    assert_eq!(cluster.violations, []);
+    cluster.hand(3, 2, no);
+    let found = follow(&mut tally, &cluster, [3, 2]).err();
+    (cluster.violations, found.into_iter().collect())
+}
+
+#[test]
+fn an_instance_that_chooses_both_votes_violates_agreement_before_anybody_decides() {
+    let (watched, checked) = yes_and_then_no(true);
+    assert_eq!(watched, checked);
+    assert!(matches!(&watched[..], [it] if it.story.contains("two votes of n1 are chosen")), "{watched:?}");
+    assert_eq!(yes_and_then_no(false), (Vec::new(), Vec::new()));
+}
+
+/// The leader is told of votes that no acceptor took.
+#[test]
+fn a_decision_needs_votes_that_are_chosen() {
+    let yes = Vote::Prepared { reads: Arc::default() };
+    for (vote, property) in [(yes, "AC2 Unanimity"), (Vote::Aborted, "AC1 Agreement")] {
+        let (mut cluster, txn) = voted();
+        let body = Body::Phase2b { ballot: Ballot::ZERO, votes: [(n(1), vote)].into() };
+        for acceptor in [1, 2] {
+            cluster.hand(acceptor, 3, PaxosCommitMessage { txn, body: body.clone() });
+        }
+        let found: Vec<&str> = cluster.violations.iter().map(|it| &*it.property).collect();
+        assert_eq!(found, [property]);
+    }
 }

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
     CommitEvent, Config, Decision, Fact, Key, MicroOp, Protocol, Transaction, TxnId, invariants,
-    paxos_commit::{self, PaxosCommit},
+    paxos_commit::{self, PaxosCommit, Tally},
     three_phase::{self, ThreePhase},
     two_phase::{self, TwoPhase},
 };
@@ -175,10 +175,14 @@ impl Explored for Commit<PaxosCommit> {
     }
 }
 
-/// The invariants compare only the nodes' current states, and the answers of clients are judged by the algorithm's promise. So all
-/// that is left to remember is who began a transaction, if that is another node than in the other protocols: in Paxos Commit, any node may.
+/// What the nodes' current states do not show of Paxos Commit; for the other protocols it stays empty. The answers of clients are
+/// judged by the algorithm's promise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Memory(BTreeMap<TxnId, NodeId>);
+pub struct Memory {
+    /// Who began a transaction, if that is not its client's home.
+    began: BTreeMap<TxnId, NodeId>,
+    tally: Tally,
+}
 
 const COMMITTED: &str = "a transaction commits";
 const ABORTED: &str = "a transaction aborts";
@@ -207,10 +211,15 @@ impl<P: CommitProtocol> Watch<P> for Memory {
         for (_, other) in moment.others() {
             invariants::agreement(after, other)?;
         }
+        let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
+        self.tally.follow(moment.node, after, is_up)?;
         for fact in moment.effects.iter().filter_map(P::fact) {
             let participants = participants_of(moment, fact.txn());
             for (id, node) in moment.others().chain([(moment.node, after)]) {
                 invariants::decided_rightly(&fact, participants.contains(&id), node)?;
+            }
+            if let Fact::Decided { txn, decision } = fact {
+                self.tally.decided(after, txn, decision, &participants)?;
             }
             match fact {
                 Fact::Decided { decision: Decision::Commit, txn }
@@ -260,15 +269,15 @@ fn participants_of<P: Protocol>(moment: &Moment<'_, P>, txn: TxnId) -> Vec<NodeI
 impl Memory {
     fn began<P: Protocol>(&mut self, moment: &Moment<'_, P>, txn: TxnId) {
         match moment.node == moment.after.config().home(txn.client) {
-            true => self.0.remove(&txn),
-            false => self.0.insert(txn, moment.node),
+            true => self.began.remove(&txn),
+            false => self.began.insert(txn, moment.node),
         };
     }
 
     /// Returns whether the node is down that began this transaction.
     fn is_orphan<P: Protocol>(&self, moment: &Moment<'_, P>, txn: TxnId) -> bool {
         let home = moment.after.config().home(txn.client);
-        let coordinator = self.0.get(&txn).copied().unwrap_or(home);
+        let coordinator = self.began.get(&txn).copied().unwrap_or(home);
         moment.node != coordinator && moment.others().all(|(id, _)| id != coordinator)
     }
 }

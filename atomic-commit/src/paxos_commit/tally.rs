@@ -1,0 +1,138 @@
+//! Which votes are chosen, whether or not a leader knows it: an observer's count of what the acceptors took.
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    format,
+    vec::Vec,
+};
+
+use synod_protocol::{NodeId, Violation, majority};
+
+use crate::{
+    Ballot, Decision, Protocol, TxnId,
+    invariants::{Checked, name},
+    paxos_commit::Vote,
+};
+
+/// Everything that acceptors took, and that no crash has taken back. It stays empty in a protocol without acceptors.
+///
+/// A participant's vote is chosen when a majority has taken it in one ballot (§3). The acceptors' states do not show that,
+/// because each keeps only its latest vote.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Tally(BTreeMap<TxnId, BTreeMap<Proposal, BTreeSet<NodeId>>>);
+
+/// That the participant `of` has voted yes, or no.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Proposal {
+    of: NodeId,
+    yes: bool,
+    ballot: Ballot,
+}
+
+impl Tally {
+    /// Counts what this acceptor holds, and checks that no instance has chosen both yes and no.
+    ///
+    /// This is for a checker that calls it after each step and boot of a node, and sees no crashes. A node that is down may
+    /// have lost what it took last, so that counts again only when it is back.
+    ///
+    /// # Errors
+    /// The violation, if an instance has.
+    pub fn follow<N: Protocol>(&mut self, id: NodeId, node: &N, is_up: impl Fn(NodeId) -> bool) -> Checked {
+        let Some(acceptor) = node.acceptor() else { return Ok(()) };
+        for (txn, proposals) in self.0.iter_mut().filter(|(txn, _)| !acceptor.is_outdated(**txn)) {
+            let latest = |of| Some(acceptor.ballots.get(txn)?.accepted.get(&of)?.0);
+            proposals.retain(|proposal, by| {
+                if latest(proposal.of) < Some(proposal.ballot) {
+                    by.remove(&id);
+                }
+                !by.is_empty()
+            });
+        }
+        self.0.retain(|_, proposals| !proposals.is_empty());
+        for txn in acceptor.ballots.keys() {
+            self.count(id, node, *txn);
+        }
+        self.0.keys().try_for_each(|txn| self.chosen_once(node, *txn, &is_up))
+    }
+
+    /// Checks a leader's decision: it commits only if every instance has chosen yes, and aborts only if one has chosen no (§4).
+    ///
+    /// # Errors
+    /// The violation, if the decision has no such ground.
+    pub fn decided<N: Protocol>(
+        &self,
+        leader: &N,
+        txn: TxnId,
+        decision: Decision,
+        participants: &[NodeId],
+    ) -> Checked {
+        if leader.acceptor().is_none() {
+            return Ok(());
+        }
+        let chosen = || self.chosen(leader, txn, &|_| true);
+        let lacks_a_yes = |of: &&NodeId| !chosen().any(|it| it.of == **of && it.yes);
+        match (decision, participants.iter().find(lacks_a_yes)) {
+            (Decision::Commit, Some(of)) => {
+                let story = format!("{txn} commits, and no majority has taken a yes of {of} in one ballot");
+                Err(Violation::new(name::UNANIMITY, story))
+            }
+            (Decision::Abort, _) if chosen().all(|it| it.yes) => {
+                let story = format!("{txn} aborts, and no majority has taken a no in one ballot");
+                Err(Violation::new(name::AGREEMENT, story))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Counts what this acceptor holds of a transaction, and returns what is new of it.
+    pub(crate) fn count<N: Protocol>(&mut self, id: NodeId, node: &N, txn: TxnId) -> Vec<Proposal> {
+        let ballots = node.acceptor().and_then(|acceptor| acceptor.ballots.get(&txn));
+        let taken = ballots.into_iter().flat_map(|ballots| &ballots.accepted);
+        taken
+            .map(|(of, (ballot, vote))| Proposal { of: *of, yes: *vote != Vote::Aborted, ballot: *ballot })
+            .filter(|proposal| self.0.entry(txn).or_default().entry(*proposal).or_default().insert(id))
+            .collect()
+    }
+
+    /// A crash has lost the record in which this acceptor took the proposal, so nobody has heard of it.
+    pub(crate) fn retract(&mut self, id: NodeId, txn: TxnId, proposal: Proposal) {
+        if let Some(by) = self.0.get_mut(&txn).and_then(|proposals| proposals.get_mut(&proposal)) {
+            by.remove(&id);
+        }
+    }
+
+    /// Each instance chooses one vote at most, by the acceptors that count.
+    pub(crate) fn chosen_once<N: Protocol>(
+        &self,
+        node: &N,
+        txn: TxnId,
+        counts: &impl Fn(NodeId) -> bool,
+    ) -> Checked {
+        // Proposals are ordered by participant, and the noes come first.
+        let chosen = || self.chosen(node, txn, counts);
+        let Some((no, yes)) = chosen().zip(chosen().skip(1)).find(|(a, b)| a.of == b.of && a.yes != b.yes)
+        else {
+            return Ok(());
+        };
+        let story = format!(
+            "of {txn}, two votes of {} are chosen: a majority took yes in ballot {}, and one took no in ballot {}",
+            no.of, yes.ballot, no.ballot
+        );
+        Err(Violation::new(name::AGREEMENT, story))
+    }
+
+    fn chosen<N: Protocol>(
+        &self,
+        node: &N,
+        txn: TxnId,
+        counts: &impl Fn(NodeId) -> bool,
+    ) -> impl Iterator<Item = &Proposal> {
+        let needed = majority(node.config().members.len());
+        let is_majority = move |by: &BTreeSet<NodeId>| by.iter().filter(|id| counts(**id)).count() >= needed;
+        self.0
+            .get(&txn)
+            .into_iter()
+            .flatten()
+            .filter(move |(_, by)| is_majority(by))
+            .map(|(proposal, _)| proposal)
+    }
+}
