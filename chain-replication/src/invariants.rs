@@ -1,7 +1,7 @@
 //! What holds at every moment, over all servers (van Renesse & Schneider §3.1).
 //!
-//! Servers of different epochs are not compared: one that was taken out of the chain may have parted from it, and
-//! is given the state before it comes back.
+//! The histories of servers of different epochs are not compared: one that was taken out of the chain may have parted from
+//! it, and is given the state before it comes back. Only what was answered binds later epochs.
 use alloc::format;
 
 use synod_protocol::{Nodes, StateMachine, Violation};
@@ -53,7 +53,7 @@ pub fn compare<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Result<(), 
             update_propagation(predecessor, node)?;
         }
     }
-    Ok(())
+    nothing_is_lost(one, other)
 }
 
 /// An epoch has one configuration.
@@ -103,6 +103,26 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
     let theirs = predecessor.sent().skip(from.since(predecessor.acked()));
     if mine.zip(theirs).any(|(mine, theirs)| mine != theirs) {
         return parted("they differ");
+    }
+    Ok(())
+}
+
+/// A server of the later of the two chains has as many updates as the other server knows to be answered, even if it has not
+/// heard of that chain yet. A server with a new disk is excused: the master takes it out.
+fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
+    let later = if one.epoch() < other.epoch() { other } else { one }.configuration();
+    for (member, witness) in [(one, other), (other, one)] {
+        if later.is_member(member.id()) && !member.is_nobody() && member.last() < witness.acked() {
+            let story = format!(
+                "{} is in the chain of epoch {} with {} updates, and {} knows that {} were answered",
+                member.id(),
+                later.epoch,
+                member.last(),
+                witness.id(),
+                witness.acked()
+            );
+            return Err(Violation::new(name::ALL_HAVE_IT, story));
+        }
     }
     Ok(())
 }

@@ -46,7 +46,7 @@
 //! | 1 | Update Propagation | a server's history is a beginning of its predecessor's |
 //! | 2 | In-process Requests | nobody takes for answered what no tail had |
 //! | 3 | One Configuration per Epoch | |
-//! | 4 | No Reply before All Have It | what a tail answers is in the history of each server of its chain |
+//! | 4 | No Reply before All Have It | what a tail answers is in the history of each server of its chain, and of the latest chain |
 //! | 5 | Same State | servers that applied as many updates have the same state |
 //!
 //! # What is left out

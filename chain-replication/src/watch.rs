@@ -9,7 +9,7 @@ use alloc::{
 };
 
 use synod_protocol::{
-    Effect, NodeId, Nodes, Observer, Place, Replicated, StateMachine, Step, Violation, What,
+    Data, Effect, NodeId, Nodes, Observer, Place, Replicated, StateMachine, Step, Violation, What,
 };
 
 use crate::{
@@ -24,9 +24,9 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
     /// `Hist` of each server.
-    histories: BTreeMap<NodeId, History<S>>,
+    histories: BTreeMap<NodeId, History<S::Command>>,
     /// The updates that a tail took: they may be answered from then on.
-    committed: History<S>,
+    committed: Vec<Entry<S::Command>>,
     /// The state after these updates.
     replicated: Replicated<S>,
     configurations: BTreeMap<Epoch, Configuration>,
@@ -39,7 +39,33 @@ pub struct Watch<S: StateMachine> {
     steps: u64,
 }
 
-type History<S> = Vec<Entry<<S as StateMachine>::Command>>;
+/// The updates that a server has.
+#[derive(Clone, Debug)]
+struct History<C> {
+    entries: Vec<Entry<C>>,
+    /// So many of them are known to be the first that were committed. They are not compared again.
+    verified: usize,
+}
+
+/// Not derived: that would ask for `C: Default`.
+impl<C> Default for History<C> {
+    fn default() -> Self {
+        History { entries: Vec::new(), verified: 0 }
+    }
+}
+
+impl<C: Data> History<C> {
+    /// The first of these committed updates that the server does not have in its place.
+    fn lacks(&mut self, committed: &[Entry<C>]) -> Option<Index> {
+        while let Some(entry) = committed.get(self.verified) {
+            if self.entries.get(self.verified) != Some(entry) {
+                return Some(Index(self.verified as u64).next());
+            }
+            self.verified += 1;
+        }
+        None
+    }
+}
 
 /// How many steps of nodes lie between two full comparisons.
 const MOMENT_EVERY: u64 = 256;
@@ -100,14 +126,7 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
 impl<S: StateMachine> Watch<S> {
     /// A server booted with this many records on its disk, which lead to the state `durable`.
     pub fn booted(&mut self, node: &Chain<S>, durable: &Persistent<S>, records: u64) {
-        // The server still has the updates that were committed before it crashed. To copy them all again would cost
-        // more, the longer the run is.
-        let mut history = self.histories.remove(&node.id()).unwrap_or_default();
-        let committed = self.committed(durable.acked);
-        history.truncate(committed.len());
-        history.extend_from_slice(&committed[history.len()..]);
-        history.extend(durable.sent.iter().cloned());
-        self.histories.insert(node.id(), history);
+        self.begins_with(node.id(), durable.acked, durable.sent.iter());
         self.written.insert(node.id(), records);
         self.unsynced.remove(&node.id());
     }
@@ -134,7 +153,7 @@ impl<S: StateMachine> Watch<S> {
         *self.written.entry(node.id()).or_default() += 1;
         match record {
             Record::Updated { entries } => {
-                self.histories.entry(node.id()).or_default().extend(entries.iter().cloned());
+                self.histories.entry(node.id()).or_default().entries.extend(entries.iter().cloned());
                 propagated(node, at)
             }
             Record::Restored { index, entries, .. } => {
@@ -146,8 +165,7 @@ impl<S: StateMachine> Watch<S> {
                     );
                     return Err(Violation::new(name::IN_PROCESS, story));
                 }
-                let history = self.committed(*index).iter().chain(&**entries).cloned().collect();
-                self.histories.insert(node.id(), history);
+                self.begins_with(node.id(), *index, entries.iter());
                 self.blank.remove(&node.id());
                 propagated(node, at)
             }
@@ -158,9 +176,13 @@ impl<S: StateMachine> Watch<S> {
                     self.blank.remove(&node.id());
                 }
                 self.decided(configuration)?;
-                propagated(node, at)
+                propagated(node, at)?;
+                self.nothing_is_lost()
             }
-            Record::Decided(_) => self.decided(&node.persistent().configurations.current),
+            Record::Decided(_) => {
+                self.decided(&node.persistent().configurations.current)?;
+                self.nothing_is_lost()
+            }
             Record::Booted { .. } | Record::Named { .. } | Record::HandedOver => Ok(()),
         }
     }
@@ -176,8 +198,9 @@ impl<S: StateMachine> Watch<S> {
 
     /// Checks that every server of the tail's chain has the updates that the tail answers, in the same places.
     fn tail_has(&mut self, node: &Chain<S>, index: Index) -> Checked {
-        let of =
-            |id: NodeId, position: usize| self.histories.get(&id).and_then(|history| history.get(position));
+        let of = |id: NodeId, position: usize| {
+            self.histories.get(&id).and_then(|history| history.entries.get(position))
+        };
         for position in self.committed.len()..usize::try_from(index.0).unwrap_or(usize::MAX) {
             let Some(entry) = of(node.id(), position) else { break };
             let lacks = |&&id: &&NodeId| !self.blank.contains(&id) && of(id, position) != Some(entry);
@@ -208,19 +231,34 @@ impl<S: StateMachine> Watch<S> {
             last = Some(index);
         }
         let Some(last) = last else { return Ok(()) };
-        let history = self.histories.get(&id).map(Vec::as_slice).unwrap_or_default();
+        let history = self.histories.get(&id).map(|history| history.entries.as_slice()).unwrap_or_default();
         let end = usize::try_from(last.0).unwrap_or(usize::MAX).min(history.len());
         let new = history.get(self.committed.len()..end).unwrap_or_default();
         for entry in new {
             self.replicated.apply(entry.caller.client, entry.caller.number, &entry.command);
         }
         self.committed.extend_from_slice(new);
-        self.learned(id, last)
+        self.learned(id, last)?;
+        self.nothing_is_lost()
+    }
+
+    /// Checks that every server of the latest chain has all updates that were answered, in whichever epoch.
+    fn nothing_is_lost(&mut self) -> Checked {
+        let Some((epoch, latest)) = self.configurations.last_key_value() else { return Ok(()) };
+        for id in latest.chain.iter().filter(|id| !self.blank.contains(id)) {
+            let history = self.histories.entry(*id).or_default();
+            if let Some(index) = history.lacks(&self.committed) {
+                let story = format!(
+                    "{id} is in the chain of epoch {epoch} without update {index}, which was answered"
+                );
+                return Err(Violation::new(name::ALL_HAVE_IT, story));
+            }
+        }
+        Ok(())
     }
 
     /// Checks that a server takes for answered only updates that a tail had, in the same places.
-    fn learned(&self, id: NodeId, index: Index) -> Checked {
-        let history = self.histories.get(&id).map(Vec::as_slice).unwrap_or_default();
+    fn learned(&mut self, id: NodeId, index: Index) -> Checked {
         let last = usize::try_from(index.0).unwrap_or(usize::MAX);
         if last > self.committed.len() {
             let story = format!(
@@ -230,16 +268,27 @@ impl<S: StateMachine> Watch<S> {
             );
             return Err(Violation::new(name::IN_PROCESS, story));
         }
-        if history.get(..last).and_then(<[_]>::last) != self.committed(index).last() {
+        if let Some(index) = self.histories.entry(id).or_default().lacks(&self.committed[..last]) {
             let story = format!("{} takes for answered another update {index} than the tail", id);
             return Err(Violation::new(name::IN_PROCESS, story));
         }
         Ok(())
     }
 
-    fn committed(&self, index: Index) -> &[Entry<S::Command>] {
-        let end = usize::try_from(index.0).unwrap_or(usize::MAX).min(self.committed.len());
-        &self.committed[..end]
+    /// From now on the server has the committed updates up to `acked`, and then these. What is verified of its history stays:
+    /// to copy it all again would cost more, the longer the run is.
+    fn begins_with<'a>(
+        &mut self,
+        id: NodeId,
+        acked: Index,
+        sent: impl Iterator<Item = &'a Entry<S::Command>>,
+    ) {
+        let end = usize::try_from(acked.0).unwrap_or(usize::MAX).min(self.committed.len());
+        let History { entries, verified } = self.histories.entry(id).or_default();
+        entries.truncate(end.min(*verified));
+        entries.extend_from_slice(&self.committed[entries.len()..end]);
+        entries.extend(sent.cloned());
+        *verified = end;
     }
 
     fn same_state(&self, node: &Chain<S>) -> Checked {

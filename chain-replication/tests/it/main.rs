@@ -6,6 +6,7 @@ mod bad_input;
 mod dialogues;
 mod joins_under_load;
 mod rejoins;
+mod watched;
 mod script;
 mod paper_craq;
 mod paper_failures;

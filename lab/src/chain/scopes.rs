@@ -106,7 +106,7 @@ const DIRTY: &str = "a read of a dirty object waits for the tail";
 
 impl Watch<ChainNode> for Memory {
     const ALWAYS: &'static [&'static str] =
-        &["One Configuration per Epoch", "Update Propagation", "Same State"];
+        &["One Configuration per Epoch", "Update Propagation", "No Reply before All Have It", "Same State"];
     const SOMETIMES: &'static [&'static str] = &[COMMITTED, EXCLUDED, JOINED, OLD_TAIL, READ, DIRTY];
 
     fn watch(&mut self, moment: &Moment<'_, ChainNode>, seen: &mut Seen) -> Result<(), Violation> {

@@ -1,0 +1,36 @@
+//! What was answered binds every later chain. The invariants object as soon as a chain is decided that lacks it, and not only
+//! when that chain answers something else.
+use synod_chain_replication::{Body, ChainMessage, Epoch, Timer, Watch, invariants};
+use synod_kv::Store;
+use synod_protocol::{Message as _, Nodes, Observer, Violation, by_hand::Cluster};
+
+use crate::cluster::{Server, config, n, put};
+
+/// n1 alone answers an update while n2 joins. Then the master is told, falsely, that n2 has everything.
+fn promote_too_early<W: Observer<Server> + Default>(moment: fn(Nodes<'_, Server>) -> Result<(), Violation>) {
+    let mut cluster = Cluster::<Server, W>::with(config(2), 3, moment);
+    let mut detect = |alive: &[u32]| {
+        alive.iter().for_each(|id| cluster.fire(*id, Timer::Heartbeat));
+        cluster.deliver_if(|it| it.to == n(3));
+        cluster.fire(3, Timer::Detect);
+        cluster.deliver_if(|it| it.message.kind() == "Configured");
+    };
+    [&[1, 2][..], &[1], &[1, 2]].into_iter().for_each(&mut detect);
+    assert_eq!(cluster.node(1).configuration().joining, Some(n(2)));
+    cluster.call(1, 1, 1, put(7, 42));
+    cluster.hand(1, 3, ChainMessage { epoch: Epoch(3), body: Body::Joined });
+    cluster.deliver_if(|it| it.to == n(1));
+}
+
+#[test]
+#[should_panic(expected = "n2 is in the chain of epoch 4 without update 1, which was answered")]
+fn the_watch_objects_to_a_chain_that_lacks_an_answered_update() {
+    promote_too_early::<Watch<Store>>(|_| Ok(()));
+}
+
+/// The model checker compares the nodes of one moment. It objects when n1 hears of the chain.
+#[test]
+#[should_panic(expected = "n2 is in the chain of epoch 4 with 0 updates, and n1 knows that 1 were answered")]
+fn so_does_a_comparison_of_two_servers() {
+    promote_too_early::<()>(invariants::check);
+}
