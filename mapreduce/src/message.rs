@@ -11,6 +11,9 @@ use crate::{Attempt, BadRecord, Counters, Job, JobId, TaskId};
 pub enum Message<J: Job> {
     // ── A worker to the coordinator. Each of these renews its lease. ──
     /// "I am alive", and what the worker is busy with. One that is busy with nothing asks for a task.
+    ///
+    /// `life` tells it from a heartbeat of before a crash, and is durable before the first one leaves. A late one can at
+    /// worst get an earlier life a task, which is given out again when the present life is heard.
     Heartbeat {
         life: u64,
         doing: Option<Doing>,
@@ -18,42 +21,26 @@ pub enum Message<J: Job> {
         keeps: Option<JobId>,
     },
     /// The attempt has done its task. A reduce task has an output; the regions of a map task stay with the worker.
-    Completed {
-        life: u64,
-        attempt: Attempt,
-        output: Option<J::Output>,
-        counters: Counters,
-    },
-    /// The "last gasp" of an attempt (§4.6): this record killed it.
-    Failed {
-        life: u64,
-        attempt: Attempt,
-        record: BadRecord,
-    },
+    ///
+    /// Attempt and life tie it to its order. No restart of the coordinator repeats an attempt's number, because the number is
+    /// durable before the order leaves. A lost disk would repeat numbers or lives, and MapReduce does not survive one.
+    Completed { life: u64, attempt: Attempt, output: Option<J::Output>, counters: Counters },
+    /// The "last gasp" of an attempt (§4.6): this record killed it. It is tied to its order as `Completed` is, and counts once.
+    Failed { life: u64, attempt: Attempt, record: BadRecord },
 
     // ── The coordinator to a worker ──
     /// Carry this out, and drop what you are busy with.
     Assign(Order<J>),
     /// The coordinator has heard how this attempt ended, or does not want it any more.
-    Release {
-        attempt: Attempt,
-    },
+    Release { attempt: Attempt },
     /// All jobs before this one are over: nobody will read their regions.
-    Forget {
-        before: JobId,
-    },
+    Forget { before: JobId },
 
     // ── Workers among themselves ──
     /// A reduce task asks for its region of a map task.
-    Read {
-        attempt: Attempt,
-        partition: u32,
-    },
-    Region {
-        attempt: Attempt,
-        partition: u32,
-        region: J::Region,
-    },
+    Read { attempt: Attempt, partition: u32 },
+    /// Attempt and partition tie it to its `Read`. They name one region for ever, so it is right however late it comes.
+    Region { attempt: Attempt, partition: u32, region: J::Region },
 }
 
 /// An attempt that is under way.
