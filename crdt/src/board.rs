@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use synod_vector_clock::{Dot, ProcessId};
 
 use crate::{
-    AddWinsSet, Causal, CrdtError, Document, Fugue, Lattice, MovableTree, MultiValueRegister,
+    AddWinsSet, Causal, CrdtError, Document, Fugue, Lattice, MovableTree, Move, MultiValueRegister,
     ObservedRemoveMap, PnCounter,
 };
 
@@ -116,7 +116,6 @@ impl Document for Board {
         Ok(delta)
     }
 
-    /// Parts without dots are changed on a copy.
     fn prepare(&self, replica: ProcessId, change: &Change) -> Result<Self, CrdtError> {
         let mut delta = Board::default();
         let place = |share: u8, places: usize| usize::from(share) * places / 256;
@@ -140,17 +139,29 @@ impl Document for Board {
             }
             Change::Type { at, letter } => {
                 let index = place(at, self.text.len() + 1);
-                delta.text = self.text.clone().insert(replica, index, letter)?;
+                delta.text = self.text.insertion(replica, index, [letter])?;
             }
             Change::Delete { at } if !self.text.is_empty() => {
-                delta.text = self.text.clone().delete(place(at, self.text.len()))?;
+                delta.text = self.text.deletion(place(at, self.text.len()))?;
             }
             Change::Delete { .. } => {}
             Change::Move { folder, into } => {
-                delta.folders = self.folders.clone().put(replica, folder, into, ())?;
+                delta.folders =
+                    self.folders.moving(replica, Move { child: folder, parent: into, label: () })?;
             }
         }
         Ok(delta)
+    }
+
+    /// The counter has two numbers for each replica at most, and is taken whole.
+    fn news_in(&self, other: &Self) -> Self {
+        Board {
+            votes: other.votes.clone(),
+            topics: self.topics.news_in(&other.topics),
+            title: self.title.news_in(&other.title),
+            text: self.text.news_in(&other.text),
+            folders: self.folders.news_in(&other.folders),
+        }
     }
 
     fn read(&self) -> Seen {

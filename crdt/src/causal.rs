@@ -4,6 +4,9 @@ use synod_vector_clock::{ClockError, Dot, ProcessId};
 
 use crate::{CausalContext, CrdtError, DotStore, Lattice};
 
+/// The most dots of one replica that are listed as news. A state that is further ahead counts as news as a whole.
+const MOST_LISTED: u64 = 1 << 16;
+
 /// A store with its context: the state that a replica holds, and the form in which it sends updates.
 ///
 /// ```
@@ -137,6 +140,25 @@ impl<S: DotStore> Causal<S> {
             false => added.iter().find(is_lost).copied(),
         };
         lost.map_or(Ok(delta), |dot| Err(ClockError::UsedTwice { dot }))
+    }
+
+    /// The additions and removals in `other` that this state lacks. It looks at each dot of this store.
+    pub(crate) fn news_in(&self, other: &Self) -> Self {
+        // The news are listed dot by dot, and one counter of a context may stand for any number of dots.
+        let is_far_ahead =
+            |(process, last): (_, u64)| last.saturating_sub(self.context.up_to().get(process)) > MOST_LISTED;
+        if other.context.up_to().iter().any(is_far_ahead) {
+            return other.clone();
+        }
+        let mut store = S::default();
+        store.join(&self.context, &other.store, &other.context);
+        let unseen = other.context.runs().flat_map(|(process, counters)| {
+            let seen = self.context.up_to().get(process).max(counters.start().saturating_sub(1));
+            (seen..*counters.end()).map(move |before| Dot { process, counter: before + 1 })
+        });
+        let is_removed = |dot: &Dot| other.context.contains(*dot) && !other.store.has(*dot);
+        let removed = self.store.dots().into_iter().filter(is_removed);
+        Causal { store, context: unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect() }
     }
 
     /// Turns the delta of a store into that of an outer store which contains it.

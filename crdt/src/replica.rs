@@ -23,7 +23,9 @@ use crate::{CrdtError, Lattice};
 mod intervals;
 mod operations;
 mod watch;
+mod history;
 
+pub use history::History;
 use intervals::Intervals;
 use operations::Operations;
 pub use watch::{Watch, converge};
@@ -45,6 +47,12 @@ pub trait Document: Lattice + Data {
     /// If the change cannot be made.
     fn prepare(&self, replica: ProcessId, change: &Self::Change) -> Result<Self, CrdtError> {
         self.clone().carry_out(replica, change)
+    }
+
+    /// The part of `other` that is news here: joining it has the same effect as joining `other`. A replica keeps and passes on only
+    /// that. Without a method of its own, a document takes all of `other` for news, and its intervals grow to whole states.
+    fn news_in(&self, other: &Self) -> Self {
+        other.clone()
     }
 
     fn read(&self) -> Self::Reading;
@@ -154,13 +162,19 @@ impl<T: Document> Durable for Persistent<T> {
 /// What replicas tell each other.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum CrdtMessage<T> {
-    /// All that the sender joined after what the receiver has acknowledged, up to this version.
+    /// All that the sender joined after what the receiver has acknowledged, up to this version. An empty interval, up to the
+    /// acknowledged version, asks a silent member whether it is back.
     Interval { up_to: u64, part: Known<T> },
     /// The interval up to this version was joined.
+    ///
+    /// The version is the only tie to the interval, and a late answer is still true. An interval leaves after its version is durable, so
+    /// no crash gives that number to another state. The answer leaves after the join is durable. A replica does not survive a lost disk:
+    /// it would use its versions and the names of its updates again, and others would count on what it no longer has.
     Joined { up_to: u64 },
     /// Updates, each with a version vector of those that come before it.
     Updates(Vec<CausalMessage<T>>),
-    /// The sender has these updates.
+    /// The sender has these updates. It answers no particular request: it leaves after the updates are durable, and so stays true as
+    /// long as no disk is lost.
     Has(VersionVector),
 }
 

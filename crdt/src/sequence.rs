@@ -37,6 +37,9 @@ use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId};
 
 use crate::{CrdtError, Lattice, dotted::is_same};
 
+mod order;
+use order::Order;
+
 /// A sequence in which what two people type back to front at one place is interleaved.
 pub type Rga<V> = Sequence<V, RgaRule>;
 
@@ -120,6 +123,8 @@ pub struct Sequence<V, R> {
     elements: BTreeMap<ElementId, Element<V>>,
     /// The elements by the place where they hang, to read them from left to right.
     hanging: BTreeSet<(Place, ElementId)>,
+    /// The elements that hang on the root, directly or not.
+    order: Order,
     rule: R,
 }
 
@@ -158,7 +163,12 @@ impl<V: PartialEq> Element<V> {
 
 impl<V, R: Default> Default for Sequence<V, R> {
     fn default() -> Self {
-        Sequence { elements: BTreeMap::new(), hanging: BTreeSet::new(), rule: R::default() }
+        Sequence {
+            elements: BTreeMap::new(),
+            hanging: BTreeSet::new(),
+            order: Order::default(),
+            rule: R::default(),
+        }
     }
 }
 
@@ -181,19 +191,25 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         index: usize,
         values: impl IntoIterator<Item = V>,
     ) -> Result<Self, CrdtError> {
-        let mut order = self.order();
-        let mut left = match index {
-            0 => None,
-            _ => Some(
-                order
-                    .by_ref()
-                    .filter(|id| self.is_there(*id))
-                    .nth(index - 1)
-                    .ok_or_else(|| self.past_end(index))?,
-            ),
+        let delta = self.insertion(replica, index, values)?;
+        self.join(&delta);
+        Ok(delta)
+    }
+
+    /// The delta of an insertion that is not made yet.
+    pub(crate) fn insertion(
+        &self,
+        replica: ProcessId,
+        index: usize,
+        values: impl IntoIterator<Item = V>,
+    ) -> Result<Self, CrdtError> {
+        let (mut left, right) = match index.checked_sub(1) {
+            None => (None, self.order.iter().next().map(|(id, _)| id)),
+            Some(before) => {
+                let mut order = self.order.starting_at(before);
+                (Some(order.next().ok_or_else(|| self.past_end(index))?), order.next())
+            }
         };
-        let right = order.next();
-        drop(order);
         let mut hangs_right_of_left =
             self.hanging(Place { parent: left, side: Side::Right }).next().is_some();
         let mut time = self.elements.last_key_value().map_or(0, |(id, _)| id.time);
@@ -206,9 +222,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
             // The next value comes right after this one, on which nothing hangs yet.
             (left, hangs_right_of_left) = (Some(id), false);
         }
-        let delta = Self::from(inserted);
-        self.join(&delta);
-        Ok(delta)
+        Ok(Self::from(inserted))
     }
 
     /// Deletes the value at `index`.
@@ -216,12 +230,26 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
     /// # Errors
     /// [`CrdtError::PastEnd`]
     pub fn delete(&mut self, index: usize) -> Result<Self, CrdtError> {
-        let id = self.order().filter(|id| self.is_there(*id)).nth(index);
-        let id = id.ok_or_else(|| self.past_end(index))?;
-        let place = self.elements[&id].place;
-        let delta = Self::from(alloc::vec![(id, Element { place, value: None })]);
+        let delta = self.deletion(index)?;
         self.join(&delta);
         Ok(delta)
+    }
+
+    /// The delta of a deletion that is not made yet.
+    pub(crate) fn deletion(&self, index: usize) -> Result<Self, CrdtError> {
+        let id = self.order.starting_at(index).next().ok_or_else(|| self.past_end(index))?;
+        let place = self.elements[&id].place;
+        Ok(Self::from(alloc::vec![(id, Element { place, value: None })]))
+    }
+
+    /// The elements of `other` that are missing here, or that are deleted only there.
+    pub(crate) fn news_in(&self, other: &Self) -> Self {
+        let is_news = |(id, theirs): &(&ElementId, &Element<V>)| {
+            self.elements.get(id).is_none_or(|ours| ours.value.is_some() && theirs.value.is_none())
+        };
+        Self::from(Vec::from_iter(
+            other.elements.iter().filter(is_news).map(|(id, theirs)| (*id, theirs.clone())),
+        ))
     }
 
     fn past_end(&self, index: usize) -> CrdtError {
@@ -229,30 +257,59 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &V> {
-        self.order().filter_map(|id| self.elements[&id].value.as_ref())
+        self.order
+            .iter()
+            .filter(|(_, is_there)| *is_there)
+            .filter_map(|(id, _)| self.elements[&id].value.as_ref())
     }
 
     pub fn len(&self) -> usize {
-        self.iter().count()
+        self.order.len()
     }
 
     pub fn is_empty(&self) -> bool {
         self.iter().next().is_none()
     }
+}
 
-    fn is_there(&self, id: ElementId) -> bool {
-        self.elements[&id].value.is_some()
+impl<V, R> Sequence<V, R> {
+    /// Gives a new element its place in the order, with all that hangs on it. An element whose parent has no place yet waits for it.
+    fn arrange(&mut self, id: ElementId, place: Place) {
+        if !place.parent.map_or(place == ROOT, |parent| self.order.contains(parent)) {
+            return;
+        }
+        // The element stands next to the tree of the sibling that is nearer to the parent, or next to the parent itself.
+        let Place { parent, side } = place;
+        let nearer = match side {
+            Side::Left => self.hanging.range(..(place, id)).next_back(),
+            Side::Right => self.hanging.range((place, id)..).nth(1),
+        };
+        let nearer = nearer.filter(|(other, _)| *other == place).map(|(_, sibling)| *sibling);
+        let outermost = iter::successors(nearer, |id| {
+            let mut outer = self.hanging(Place { parent: Some(*id), side });
+            if side == Side::Right { outer.next() } else { outer.next_back() }
+        });
+        let beside = outermost.last().or(parent).map(|other| (other, side));
+        self.lay_out(beside, self.walk([id]).collect());
     }
 
-    /// All elements from left to right, deleted ones too. Those that hang on one that has not arrived yet are left out.
-    fn order(&self) -> impl Iterator<Item = ElementId> {
+    /// Puts these elements into the order, one after the other.
+    fn lay_out(&mut self, mut beside: Option<(ElementId, Side)>, elements: Vec<ElementId>) {
+        for id in elements {
+            self.order.insert(beside, id, self.elements[&id].value.is_some());
+            beside = Some((id, Side::Right));
+        }
+    }
+
+    /// The elements of some trees from left to right, deleted ones too. The trees are given from right to left.
+    fn walk(&self, trees: impl IntoIterator<Item = ElementId>) -> impl Iterator<Item = ElementId> {
         enum Next {
             /// The element with all that hangs on it.
             Tree(ElementId),
             Element(ElementId),
         }
         // The last entry is read next. A stack instead of recursion, because a text that was typed in one go is as deep as it is long.
-        let mut stack: Vec<Next> = self.hanging(ROOT).map(Next::Tree).collect();
+        let mut stack: Vec<Next> = trees.into_iter().map(Next::Tree).collect();
         iter::from_fn(move || {
             loop {
                 match stack.pop()? {
@@ -269,7 +326,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
     }
 
     /// What hangs there, from right to left: the later an element was inserted, the further left it is.
-    fn hanging(&self, place: Place) -> impl Iterator<Item = ElementId> {
+    fn hanging(&self, place: Place) -> impl DoubleEndedIterator<Item = ElementId> {
         let id = |bound| ElementId { time: bound, process: ProcessId(bound) };
         self.hanging.range((place, id(0))..=(place, id(u64::MAX))).map(|(_, id)| *id)
     }
@@ -282,9 +339,13 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
                 Entry::Vacant(free) => {
                     self.hanging.insert((theirs.place, *id));
                     free.insert(theirs.clone());
+                    self.arrange(*id, theirs.place);
                 }
                 // An element that was deleted once is deleted for ever.
-                Entry::Occupied(mut ours) if theirs.value.is_none() => ours.get_mut().value = None,
+                Entry::Occupied(mut ours) if theirs.value.is_none() => {
+                    ours.get_mut().value = None;
+                    self.order.delete(*id);
+                }
                 Entry::Occupied(_) => {}
             }
         }
@@ -308,7 +369,9 @@ impl<V, R: Default> From<Vec<(ElementId, Element<V>)>> for Sequence<V, R> {
     fn from(elements: Vec<(ElementId, Element<V>)>) -> Self {
         let elements: BTreeMap<_, _> = elements.into_iter().collect();
         let hanging = elements.iter().map(|(id, element)| (element.place, *id)).collect();
-        Sequence { elements, hanging, rule: R::default() }
+        let mut sequence = Sequence { elements, hanging, order: Order::default(), rule: R::default() };
+        sequence.lay_out(None, sequence.walk(sequence.hanging(ROOT)).collect());
+        sequence
     }
 }
 

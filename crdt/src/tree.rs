@@ -82,12 +82,23 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
     /// # Errors
     /// [`ClockError::Exhausted`]
     pub fn put(&mut self, replica: ProcessId, child: N, parent: N, label: L) -> Result<Self, CrdtError> {
+        let delta = self.moving(replica, Move { child, parent, label })?;
+        self.join(&delta);
+        Ok(delta)
+    }
+
+    /// The delta of a move that is not made yet.
+    pub(crate) fn moving(&self, replica: ProcessId, moved: Move<N, L>) -> Result<Self, CrdtError> {
         let latest = self.log.last_key_value().map_or(0, |(stamp, _)| stamp.time);
         let time = latest.checked_add(1).ok_or(ClockError::Exhausted)?;
         let stamp = LamportStamp { time, process: replica };
-        let delta = Self::from(alloc::vec![(stamp, Move { child, parent, label })]);
-        self.join(&delta);
-        Ok(delta)
+        Ok(Self::from(alloc::vec![(stamp, moved)]))
+    }
+
+    /// The moves of `other` that are missing here.
+    pub(crate) fn news_in(&self, other: &Self) -> Self {
+        let news = other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp));
+        Self::from(Vec::from_iter(news.map(|(stamp, logged)| (*stamp, logged.moved.clone()))))
     }
 
     /// Where the node is, and its label there; `None` for a root, and for a node that was never put anywhere.

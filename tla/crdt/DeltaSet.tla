@@ -67,10 +67,13 @@ Join(r, part) ==
 Numbers(added, count) ==
     CHOOSE n \in [added -> count + 1..count + Cardinality(added)] : \A d, e \in added : d # e => n[d] # n[e]
 
+(* How many additions r has made. *)
+Named(r) == Cardinality({n \in state[r].context : n[1] = r})
+
 (* Somebody adds some elements here and removes others. What was added     *)
 (* elsewhere in the meantime is not known here, and so not removed.        *)
 Change(r, added, removed) ==
-    LET number == Numbers(added, Cardinality({n \in state[r].context : n[1] = r}))
+    LET number == Numbers(added, Named(r))
         new == {<<e, <<r, number[e]>>>> : e \in added}
         replaced == {x \in state[r].adds : x[1] \in added \cup removed}
     IN  /\ Join(r, Part([t \in {r} |-> Of(updates[r], r) + 1],
@@ -99,13 +102,30 @@ SendInterval(r, t, part) ==
     /\ msgs' = msgs \cup {[type |-> "Interval", from |-> r, to |-> t, upTo |-> version[r], part |-> part]}
     /\ UNCHANGED <<updates, state, version, deltas, acked>>
 
+(* An empty interval asks a member that is silent whether it is back. *)
+Probe(r, t) ==
+    /\ acked[r][t] < version[r]
+    /\ msgs' = msgs \cup {[type |-> "Interval", from |-> r, to |-> t, upTo |-> acked[r][t],
+                           part |-> Part(Nothing, [adds |-> {}, context |-> {}])]}
+    /\ UNCHANGED <<updates, state, version, deltas, acked>>
+
+(* The additions and removals in a part that r lacks. To keep the whole    *)
+(* part is correct too, but then intervals grow to whole states.           *)
+News(r, part) ==
+    LET removed == {x \in state[r].adds : ~Survives(x, part.state)}
+    IN  Part(part.updates,
+             [adds |-> {x \in part.state.adds : x[2] \notin state[r].context},
+              context |-> {n \in part.state.context : n \notin state[r].context} \cup {x[2] : x \in removed}])
+
 (* Who has all the updates has all that they did. *)
-HandleInterval(r, m) ==
-    /\ m.type = "Interval" /\ m.to = r
+JoinInterval(r, m, kept) ==
+    /\ m.to = r
     /\ IF Covers(updates[r], m.part.updates) THEN UNCHANGED <<updates, state, version, deltas>>
-                                             ELSE Join(r, m.part)
+                                             ELSE Join(r, kept)
     /\ msgs' = msgs \cup {[type |-> "Joined", from |-> r, to |-> m.from, upTo |-> m.upTo]}
     /\ UNCHANGED acked
+
+HandleInterval(r, m) == m.type = "Interval" /\ JoinInterval(r, m, News(r, m.part))
 
 (* The latest `count` of a sequence, or all if there are fewer. *)
 Latest(seq, count) == SubSeq(seq, Max(Len(seq) - count, 0) + 1, Len(seq))
@@ -126,6 +146,7 @@ Restart(r) == /\ deltas' = [deltas EXCEPT ![r] = <<>>]
 Next == \E r \in Replica :
             \/ \E added, removed \in SUBSET Element : Change(r, added, removed)
             \/ \E t \in Replica \ {r} : \E part \in Parts(r, t) : SendInterval(r, t, part)
+            \/ \E t \in Replica \ {r} : Probe(r, t)
             \/ \E m \in msgs : HandleInterval(r, m) \/ HandleJoined(r, m)
             \/ Restart(r)
 

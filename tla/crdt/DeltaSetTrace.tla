@@ -30,11 +30,16 @@ OnlyReceived == TRUE
 \* Tags of these topics are removed with them.
 Removed(r) == {e \in Elements(state[r]) : e \in Ev.removed \/ e.topic \in Ev.topics}
 
+\* A replica keeps the news of an interval, or all of it. A record without `delta` says that it keeps all.
+Kept == IF "delta" \in DOMAIN Ev THEN Ev.delta ELSE Ev.m.part
+MayKeep(r) == Ev.m.type = "Interval" /\ (Kept # Ev.m.part => Kept = News(r, Ev.m.part))
+
 Act(r) ==
     \/ Is("Restart") /\ Restart(r)
     \/ Is("Change") /\ Change(r, Ev.added, Removed(r)) /\ deltas'[r][Len(deltas'[r])] = Ev.delta
     \/ Is("SendInterval") /\ SendInterval(r, Ev.to, Ev.part)
-    \/ Is("HandleInterval") /\ Received /\ HandleInterval(r, Ev.m)
+    \/ Is("Probe") /\ Probe(r, Ev.to) /\ Ev.upTo = acked[r][Ev.to]
+    \/ Is("HandleInterval") /\ Received /\ MayKeep(r) /\ JoinInterval(r, Ev.m, Kept)
     \/ Is("HandleJoined") /\ Received /\ HandleJoined(r, Ev.m)
     \/ Is("Read") /\ Elements(state[r]) = Ev.seen /\ UNCHANGED vars
     \* Nothing was said to happen; it is only looked whether nothing did.

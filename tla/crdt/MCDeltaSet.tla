@@ -46,12 +46,13 @@ Free == UNCHANGED <<history, restarts>>
 
 (* Steps that would change nothing are left out. *)
 MCSendInterval(r, t) == \E part \in Parts(r, t) : SendInterval(r, t, part) /\ msgs' # msgs /\ Free
+MCProbe(r, t)        == First(r, t) < 1 /\ Probe(r, t) /\ msgs' # msgs /\ Free
 MCHandleInterval(r)  == \E m \in msgs : HandleInterval(r, m) /\ (msgs' # msgs \/ version' # version) /\ Free
 MCHandleJoined(r)    == \E m \in msgs : HandleJoined(r, m) /\ acked' # acked /\ Free
 MCRestart(r)         == restarts < MaxRestarts /\ restarts' = restarts + 1 /\ Restart(r) /\ UNCHANGED history
 
 MCNext == \E r \in Replica : \/ MCChange(r) \/ MCHandleInterval(r) \/ MCHandleJoined(r) \/ MCRestart(r)
-                             \/ \E t \in Peers(r) : MCSendInterval(r, t)
+                             \/ \E t \in Peers(r) : MCSendInterval(r, t) \/ MCProbe(r, t)
 
 MCSpec == MCInit /\ [][MCNext]_mcvars
 

@@ -4,7 +4,13 @@
 //! delta-interval, the join of all deltas from a on, which brings it to the present version. An interval that begins later than the
 //! member's version would leave a gap: effects without their causes. So each interval begins at the acknowledged version (the paper's
 //! causal delta-merging condition). If the delta at that version is no longer kept, the whole state is sent.
-use alloc::collections::BTreeMap;
+//!
+//! Two rules keep what is sent in proportion to the updates:
+//!
+//! 1. Of an interval, a replica keeps only what is [news](Document::news_in) to it. Otherwise each update would travel back and forth
+//!    inside later intervals for as long as anybody makes changes.
+//! 2. A member that has not answered the whole state is sent empty intervals until it answers one.
+use alloc::collections::{BTreeMap, BTreeSet};
 
 use synod_protocol::{Effects, NodeId};
 use synod_vector_clock::{Dot, VersionVector};
@@ -16,11 +22,13 @@ pub(super) struct Intervals<T> {
     /// The delta that was joined to each version, without gaps up to the present one.
     deltas: BTreeMap<u64, Known<T>>,
     acknowledged: BTreeMap<NodeId, u64>,
+    /// The members that were sent the whole state instead of deltas, and have not answered since.
+    silent: BTreeSet<NodeId>,
 }
 
 impl<T> Default for Intervals<T> {
     fn default() -> Self {
-        Intervals { deltas: BTreeMap::new(), acknowledged: BTreeMap::new() }
+        Intervals { deltas: BTreeMap::new(), acknowledged: BTreeMap::new(), silent: BTreeSet::new() }
     }
 }
 
@@ -53,26 +61,25 @@ impl<T: Document> Replica<T> {
 
     /// Sends each member what it has not acknowledged.
     ///
-    /// Spec: DeltaSet!SendInterval
+    /// Spec: DeltaSet!SendInterval, DeltaSet!Probe
     pub(super) fn send_intervals(&mut self, out: &mut Effects<Self>) {
-        let Exchange::Intervals(intervals) = &self.exchange else { return };
-        let up_to = self.disk.version;
-        for member in self.others() {
+        let (others, version) = (self.others(), self.disk.version);
+        let Exchange::Intervals(intervals) = &mut self.exchange else { return };
+        for member in others {
             let since = intervals.acknowledged(member);
-            if since < up_to {
-                out.send(member, CrdtMessage::Interval { up_to, part: self.interval(intervals, since) });
-            }
+            let (up_to, part) = if since >= version {
+                continue;
+            } else if intervals.deltas.contains_key(&since) {
+                let mut interval = Known::default();
+                intervals.deltas.range(since..).for_each(|(_, delta)| interval.join(delta));
+                (version, interval)
+            } else if self.config.replication == Replication::State || intervals.silent.insert(member) {
+                (version, self.disk.known.clone())
+            } else {
+                (since, Known::default())
+            };
+            out.send(member, CrdtMessage::Interval { up_to, part });
         }
-    }
-
-    fn interval(&self, intervals: &Intervals<T>, since: u64) -> Known<T> {
-        if !intervals.deltas.contains_key(&since) {
-            return self.disk.known.clone();
-        }
-        intervals.deltas.range(since..).fold(Known::default(), |mut interval, (_, part)| {
-            interval.join(part);
-            interval
-        })
     }
 
     /// Joins what is news here, and acknowledges the interval in any case.
@@ -83,7 +90,8 @@ impl<T: Document> Replica<T> {
         let is_old_news = part.updates <= self.disk.known.updates;
         if !is_old_news {
             out.note(CrdtEvent::Learned { from });
-            self.join(part.clone(), out);
+            let document = self.disk.known.document.news_in(&part.document);
+            self.join(Known { updates: part.updates.clone(), document }, out);
         }
         out.send(from, CrdtMessage::Joined { up_to });
     }
@@ -96,6 +104,7 @@ impl<T: Document> Replica<T> {
             // No replica acknowledges what it was not sent.
             return;
         }
+        intervals.silent.remove(&from);
         let known = intervals.acknowledged(from).max(up_to);
         intervals.acknowledged.insert(from, known);
         let all = others.iter().map(|member| intervals.acknowledged(*member)).min().unwrap_or(0);

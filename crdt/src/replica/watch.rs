@@ -9,7 +9,7 @@ use super::{Document, Replica};
 #[derive(Clone, Debug, Default)]
 pub struct Watch;
 
-const STRONG_CONVERGENCE: &str = "Strong Convergence";
+pub(super) const STRONG_CONVERGENCE: &str = "Strong Convergence";
 
 impl Watch {
     /// The names of the checked properties, as they appear in violations.

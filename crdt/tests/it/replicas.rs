@@ -3,10 +3,10 @@ use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
     CausalMessage, Document, Dot, ProcessId, VersionVector,
     board::{Board, Change},
-    replica::{Config, CrdtMessage, Known, Replica, Replication, Request, Response, Timer, Watch},
+    replica::{Config, CrdtMessage, History, Known, Replica, Replication, Request, Response, Timer, Watch},
 };
 use synod_protocol::{
-    Answer, Caller, ClientId, Message, NodeId,
+    Answer, Caller, ClientId, Effect, Message, NodeId,
     by_hand::{
         Cluster,
         alone::{Whatever, survives},
@@ -14,7 +14,7 @@ use synod_protocol::{
 };
 
 type Server = Replica<Board>;
-type Servers = Cluster<Server, Watch>;
+type Servers = Cluster<Server, (Watch, History<Board>)>;
 
 const WAYS: [Replication; 3] = [Replication::State, Replication::Delta, Replication::Op];
 
@@ -229,6 +229,66 @@ fn a_delta_interval_begins_at_the_acknowledgement() {
     assert_eq!(intervals(&servers, 1), [[(ProcessId(1), 1), (ProcessId(2), 3)]], "the whole state");
     settle(&mut servers);
     assert!(start.updates < servers.node(3).known().updates);
+}
+
+/// The bytes that are sent for so many letters. The servers take turns, and each letter is sent on before the next is typed. n3 is
+/// down for the second half, during which n1 has forgotten its deltas.
+fn bytes_sent(letters: u64) -> usize {
+    let mut servers = servers(Replication::Delta);
+    for number in 0..letters {
+        if number == letters / 2 {
+            servers.crash(3);
+            servers.crash(1);
+            servers.restart(1);
+        }
+        let at = 1 + number as u32 % 2;
+        servers.call(at, 1, number, Request::Change(Change::Type { at: 0, letter: 'a' }));
+        for id in servers.ids().filter(|id| servers.is_up(*id)).collect::<Vec<_>>() {
+            servers.fire(id, Timer::Exchange);
+        }
+        servers.deliver();
+    }
+    let sent = servers.told.iter().filter(|done| done.node == NodeId(1)).flat_map(|done| &done.effects);
+    let bytes = sent.map(|effect| match effect {
+        Effect::Send(_, message) => serde_json::to_vec(message).expect("plain data").len(),
+        _ => 0,
+    });
+    let bytes = bytes.sum();
+    servers.restart(3);
+    settle(&mut servers);
+    bytes
+}
+
+#[test]
+fn what_is_sent_grows_in_proportion_to_the_changes() {
+    let [few, many] = [20, 80].map(bytes_sent);
+    assert!(many < few * 5, "{few} bytes for 20 letters, and {many} for 80");
+}
+
+/// Hands n3 the second update of a run, which n2 made after it had seen the first. No other replica has the same updates as n3.
+fn hand_on_alone(updates: &[(u64, u64)]) {
+    let mut servers = servers(Replication::Delta);
+    vote(&mut servers, 1, 1);
+    servers.fire(1, Timer::Exchange);
+    servers.deliver_link(1, 2);
+    vote(&mut servers, 2, 1);
+    vote(&mut servers, 3, 1);
+    let document = Board::default().carry_out(ProcessId(2), &Change::Vote(1)).expect("the first change");
+    let updates =
+        VersionVector::of(updates.iter().map(|(by, last)| (ProcessId(*by), *last))).expect("sparse");
+    servers.hand(2, 3, CrdtMessage::Interval { up_to: 2, part: Known { updates, document } });
+}
+
+#[test]
+#[should_panic(expected = "Causal Consistency")]
+fn the_history_finds_an_update_without_its_cause() {
+    hand_on_alone(&[(2, 1)]);
+}
+
+#[test]
+#[should_panic(expected = "Strong Convergence")]
+fn the_history_finds_a_document_that_lacks_one_of_its_updates() {
+    hand_on_alone(&[(1, 1), (2, 1)]);
 }
 
 /// An update stays in the log while one member may lack it.

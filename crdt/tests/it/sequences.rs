@@ -165,3 +165,31 @@ fn has_one_order<R: Rule>(
     }
     Ok(())
 }
+
+/// Three people edit a text of several pages, and hear of each other late and in any order. A copy that is read from a file works its
+/// order out anew.
+#[test]
+fn a_long_text_keeps_its_order() {
+    let mut copies: [Fugue<usize>; 3] = Default::default();
+    let mut deltas = Vec::new();
+    for turn in 0..600 {
+        let (who, text) = (ProcessId(turn as u64 % 3), &mut copies[turn % 3]);
+        let mut due: Vec<usize> = text.iter().copied().collect();
+        let index = turn * 7_919 % (due.len() + 1);
+        if turn % 5 == 0 && index < due.len() {
+            due.remove(index);
+            deltas.push(text.delete(index).expect("there is such a value"));
+        } else {
+            due.insert(index, turn);
+            deltas.push(text.insert(who, index, turn).expect("there is such a place"));
+        }
+        assert!(text.iter().eq(&due) && text.len() == due.len(), "turn {turn}");
+        if turn % 50 == 49 {
+            for text in &mut copies {
+                deltas.iter().rev().for_each(|delta| text.join(delta));
+                assert!(text.iter().eq(Fugue::from(Vec::from(text.clone())).iter()), "turn {turn}");
+            }
+            deltas.clear();
+        }
+    }
+}

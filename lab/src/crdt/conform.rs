@@ -44,7 +44,13 @@ impl Conforms for Crdt {
                 CrdtMessage::Joined { .. } => "HandleJoined",
                 _ => "HandleInterval",
             };
-            actions.push((0, json!({ "action": action, "m": m })));
+            let mut action = json!({ "action": action, "m": m });
+            for effect in done.effects {
+                if let Effect::Persist(Record::Joined(delta)) = effect {
+                    action["delta"] = told(delta);
+                }
+            }
+            actions.push((0, action));
         }
         for (at, effect) in done.effects.iter().enumerate() {
             let action = match effect {
@@ -55,6 +61,9 @@ impl Conforms for Crdt {
                         continue;
                     };
                     changed(change, delta)
+                }
+                Effect::Send(to, CrdtMessage::Interval { up_to, part }) if *part == Known::default() => {
+                    json!({ "action": "Probe", "to": to.to_string(), "upTo": up_to })
                 }
                 Effect::Send(to, CrdtMessage::Interval { part, .. }) => {
                     json!({ "action": "SendInterval", "to": to.to_string(), "part": told(part) })
@@ -95,7 +104,9 @@ impl Judge<CrdtNode> for WholeBoard {
             (
                 Effect::Persist(Record::Joined(joined)),
                 Some(Input::Message(from, CrdtMessage::Interval { part, .. })),
-            ) if joined != part => Err(format!("joins {}, which is not what {from} sent", shown(joined))),
+            ) if joined != part && *joined != news_in(part, at.disk) => {
+                Err(format!("joins {}, which is not what {from} sent", shown(joined)))
+            }
             (Effect::Reply(caller, Answer::Done(Response::Reading(told))), _) => {
                 differs(*caller, told, &at.disk.known.document.read())
             }
@@ -107,6 +118,10 @@ impl Judge<CrdtNode> for WholeBoard {
             _ => Ok(()),
         }
     }
+}
+
+fn news_in(part: &Known<Board>, disk: &Persistent<Board>) -> Known<Board> {
+    Known { updates: part.updates.clone(), document: disk.known.document.news_in(&part.document) }
 }
 
 /// A message as the spec has it in `msgs`. There is none with operations in it.

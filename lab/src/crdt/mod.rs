@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use synod_crdt::{
     board::{Board, Change, Seen},
-    replica::{Config, CrdtEvent, CrdtMessage, Replica, Replication, Request, Response, View, Watch},
+    replica::{Config, CrdtEvent, CrdtMessage, History, Replica, Replication, Request, Response, View},
 };
 use synod_protocol::{Algorithm, ClientId, NodeId, has_place};
 use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
@@ -68,13 +68,13 @@ impl Simulated for Crdt {
         clients::load(words)
     }
 
-    /// Replicas with the same updates are equal.
+    /// A replica has the causes of its updates, and the board that these updates give.
     fn invariants() -> Box<dyn Invariants<CrdtNode>> {
-        Box::new(Watch)
+        Box::new(History::<Board>::default())
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {
-        Watch::PROPERTIES
+        History::<Board>::PROPERTIES
     }
 
     /// In a film, replicas with the same updates have the same colour.

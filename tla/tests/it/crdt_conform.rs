@@ -22,7 +22,7 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
     are_behaviours_under::<Crdt>(&RUNS, &tagging(&RUNS, Crdt::config), SEEN);
     // So little is kept that the whole state is often sent.
     let forgetful = |nodes| Config { most_kept: 1, ..Crdt::config(nodes) };
-    are_behaviours_under::<Crdt>(&RUNS, &tagging(&RUNS, forgetful), SEEN);
+    are_behaviours_under::<Crdt>(&RUNS, &tagging(&RUNS, forgetful), &[SEEN, &["Probe"]].concat());
     let states = |nodes| Config { replication: Replication::State, ..Crdt::config(nodes) };
     are_behaviours_under::<Crdt>(&RUNS, &tagging(&RUNS, states), SEEN);
 }

@@ -1,0 +1,112 @@
+//! The invariants that need the history of a run: what each update did, and what its maker had seen.
+use alloc::{collections::BTreeMap, format, vec::Vec};
+
+use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation, What};
+use synod_vector_clock::{Dot, VersionVector};
+
+use super::{CrdtEvent, Document, Known, Record, Replica, process, watch::STRONG_CONVERGENCE};
+
+const CAUSAL_CONSISTENCY: &str = "Causal Consistency";
+
+/// A document with n times so many updates is compared after each n-th update. The comparisons of a run then take time in proportion
+/// to its length.
+const COMPARED_EACH_TIME: u64 = 512;
+
+/// Checks each replica against the updates that it has. Unlike [`Watch`](super::Watch), it needs no second replica that has the same
+/// updates at the same moment.
+///
+/// | property | says |
+/// |---|---|
+/// | Strong Convergence | a document is the join of the deltas of its updates, so equal updates give equal documents at any two times |
+/// | Causal Consistency | no replica has an update without those that its maker had seen |
+#[derive(Clone, Debug, Default)]
+pub struct History<T> {
+    /// The delta of each update, with the updates that its maker had before it.
+    made: BTreeMap<Dot, Known<T>>,
+    /// What each replica should have, and how many updates have come since that was compared.
+    due: BTreeMap<NodeId, (Known<T>, u64)>,
+    /// What each replica had when it last booted. No crash goes back further, so the next boot is checked from there.
+    booted: BTreeMap<NodeId, Known<T>>,
+}
+
+impl<T: Document> History<T> {
+    /// The names of the checked properties, as they appear in violations.
+    pub const PROPERTIES: &'static [&'static str] = &[STRONG_CONVERGENCE, CAUSAL_CONSISTENCY];
+
+    fn check(&mut self, id: NodeId, known: &Known<T>) -> Result<(), Violation> {
+        let (due, unchecked) = self.due.entry(id).or_default();
+        let mut news = Vec::new();
+        for (process, last) in known.updates.iter() {
+            for dot in (due.updates.get(process) + 1..=last).map(|counter| Dot { process, counter }) {
+                let story = match self.made.get(&dot) {
+                    Some(update) if update.updates <= known.updates => {
+                        news.push(update);
+                        continue;
+                    }
+                    Some(update) => format!(
+                        "{id} has {}, and the maker of {dot} had seen {}",
+                        known.updates, update.updates
+                    ),
+                    None => format!("{id} has {dot}, which nobody made"),
+                };
+                return Err(Violation::new(CAUSAL_CONSISTENCY, story));
+            }
+        }
+        // Any order gives the same document, but a tree has less to undo if causes come first.
+        news.sort_by_cached_key(|update| count(&update.updates));
+        let mut all = T::default();
+        news.iter().for_each(|update| all.join(&update.document));
+        due.document.join(&all);
+        due.updates.clone_from(&known.updates);
+        *unchecked += news.len() as u64;
+        if *unchecked < count(&known.updates) / COMPARED_EACH_TIME {
+            return Ok(());
+        }
+        *unchecked = 0;
+        if due.document == known.document {
+            return Ok(());
+        }
+        let story = format!("{id} has the updates {}, and another document than they give", known.updates);
+        Err(Violation::new(STRONG_CONVERGENCE, story))
+    }
+
+    /// Notes an update that was made at this replica. It replaces one of the same name that a crash has taken back.
+    fn note(&mut self, id: NodeId, counter: u64, record: &Record<T>) {
+        let delta = match record {
+            Record::Joined(part) => Some(&part.document),
+            Record::Delivered(updates) => updates.first().map(|update| &update.body),
+            Record::Forgotten(_) => None,
+        };
+        let updates = self.due.get(&id).map_or_else(VersionVector::default, |(due, _)| due.updates.clone());
+        let dot = Dot { process: process(id), counter };
+        self.made.insert(dot, Known { updates, document: delta.cloned().unwrap_or_default() });
+    }
+}
+
+impl<T: Document> Observer<Replica<T>> for History<T> {
+    fn observe(
+        &mut self,
+        step: &Step<'_, Replica<T>>,
+        nodes: Nodes<'_, Replica<T>>,
+    ) -> Result<(), Violation> {
+        let (Place::Node(id), effects) = (step.place, step.what.effects()) else { return Ok(()) };
+        let Some(known) = nodes.get(id).map(Replica::known) else { return Ok(()) };
+        if let What::Booted { .. } = step.what {
+            let earlier = self.booted.remove(&id).filter(|earlier| earlier.updates <= known.updates);
+            // What a replica has recovered is always compared.
+            self.due.insert(id, (earlier.unwrap_or_default(), count(&known.updates)));
+            self.check(id, known)?;
+            self.booted.insert(id, known.clone());
+            return Ok(());
+        }
+        if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record), ..] = effects {
+            self.note(id, *update, record);
+        }
+        let wrote = effects.iter().any(|effect| matches!(effect, Effect::Persist(_)));
+        if wrote { self.check(id, known) } else { Ok(()) }
+    }
+}
+
+fn count(updates: &VersionVector) -> u64 {
+    updates.iter().map(|(_, last)| last).sum()
+}

@@ -1,0 +1,108 @@
+//! The elements of a sequence from left to right, so that an index is found without a walk through the whole tree.
+use alloc::{collections::BTreeMap, vec::Vec};
+use core::hash::{Hash, Hasher};
+
+use super::{ElementId, Side};
+
+/// A page with more elements is split.
+const PAGE: usize = 64;
+
+/// A list on pages. A search for an index skips whole pages, and an insertion moves the elements of one.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Order {
+    pages: Vec<Page>,
+    /// The numbers of the pages, from left to right.
+    numbers: Vec<usize>,
+    page_of: BTreeMap<ElementId, usize>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Page {
+    /// Each element, and whether it still has its value.
+    elements: Vec<(ElementId, bool)>,
+    values: usize,
+}
+
+impl Order {
+    /// The number of elements that have their values.
+    pub(super) fn len(&self) -> usize {
+        self.pages.iter().map(|page| page.values).sum()
+    }
+
+    pub(super) fn contains(&self, id: ElementId) -> bool {
+        self.page_of.contains_key(&id)
+    }
+
+    /// All elements, deleted ones too, each with whether it has its value.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (ElementId, bool)> {
+        self.numbers.iter().flat_map(|number| &self.pages[*number].elements).copied()
+    }
+
+    /// The element with the value at `index`, and all after it, deleted ones too.
+    pub(super) fn starting_at(&self, mut index: usize) -> impl Iterator<Item = ElementId> {
+        let mut pages = self.numbers.iter().map(|number| &self.pages[*number]).peekable();
+        while let Some(page) = pages.next_if(|page| page.values <= index) {
+            index -= page.values;
+        }
+        let is_before = move |(_, is_there): &&(ElementId, bool)| {
+            let is_it = *is_there && index == 0;
+            index = index.saturating_sub(usize::from(*is_there));
+            !is_it
+        };
+        pages.flat_map(|page| &page.elements).skip_while(is_before).map(|(id, _)| *id)
+    }
+
+    /// Puts an element next to another one, or first of all.
+    pub(super) fn insert(&mut self, beside: Option<(ElementId, Side)>, id: ElementId, is_there: bool) {
+        if self.pages.is_empty() {
+            self.pages.push(Page::default());
+            self.numbers.push(0);
+        }
+        let found = beside.and_then(|(other, side)| {
+            let (number, at) = self.find(other)?;
+            Some((number, at + usize::from(side == Side::Right)))
+        });
+        let (number, at) = found.unwrap_or((self.numbers[0], 0));
+        let page = &mut self.pages[number];
+        page.elements.insert(at, (id, is_there));
+        page.values += usize::from(is_there);
+        self.page_of.insert(id, number);
+        if page.elements.len() > PAGE {
+            self.split(number);
+        }
+    }
+
+    /// Notes that an element has lost its value.
+    pub(super) fn delete(&mut self, id: ElementId) {
+        let Some((number, at)) = self.find(id) else { return };
+        let page = &mut self.pages[number];
+        page.values -= usize::from(page.elements[at].1);
+        page.elements[at].1 = false;
+    }
+
+    fn find(&self, id: ElementId) -> Option<(usize, usize)> {
+        let number = *self.page_of.get(&id)?;
+        Some((number, self.pages[number].elements.iter().position(|(other, _)| *other == id)?))
+    }
+
+    fn split(&mut self, number: usize) {
+        let (new, elements) = (self.pages.len(), self.pages[number].elements.split_off(PAGE / 2));
+        let values = elements.iter().filter(|(_, is_there)| *is_there).count();
+        self.pages[number].values -= values;
+        self.page_of.extend(elements.iter().map(|(id, _)| (*id, new)));
+        self.pages.push(Page { elements, values });
+        let place = self.numbers.iter().rposition(|other| *other == number).map_or(0, |place| place + 1);
+        self.numbers.insert(place, new);
+    }
+}
+
+/// The order follows from the elements, so it tells no two sequences apart, wherever their pages end.
+impl PartialEq for Order {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Hash for Order {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
