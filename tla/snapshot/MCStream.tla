@@ -12,10 +12,12 @@ CONSTANTS
 InOrder == [m \in Mapper |-> IF m = m1 THEN 0 ELSE 1]
 
 (* The models begin when all have joined the first attempt. *)
-MCInit == /\ source = [length |-> 0, begun |-> <<0>>, complete |-> None,
-                       running |-> TRUE, emitted |-> 0, pending |-> None, missing |-> {}]
-          /\ op = [n \in Operator |-> From(n, Empty(n), 1, TRUE, {})]
-          /\ chan = [p \in Node |-> [q \in Node |-> <<>>]]
+Joined(length) == /\ source = [length |-> length, begun |-> <<0>>, complete |-> None,
+                               running |-> TRUE, emitted |-> 0, pending |-> None, missing |-> {}]
+                  /\ op = [n \in Operator |-> From(n, Empty(n), 1, TRUE, {})]
+                  /\ chan = [p \in Node |-> [q \in Node |-> <<>>]]
+
+MCInit == Joined(0)
 
 Grow == source.length < Entries /\ source.emitted = source.length /\ AppendEntry
 Checkpoint == source.complete.epoch < Epochs /\ source.emitted > 0 /\ Trigger
@@ -30,12 +32,14 @@ Gather == /\ source.missing # {}
 \* TLC names a step after the last definition above a quantifier over the state.
 MCRestore(n) == \E attempt \in 1..Attempt(Source) : Restore(n, attempt)
 
-MCNext == \/ Grow \/ Emit \/ Checkpoint \/ Gather \/ Complete \/ Begin
+Others == \/ Gather \/ Complete \/ Begin
           \/ \E n \in MayCrash : Crash(n)
           \/ \E n \in Operator :
                  \/ Align(n) \/ Store(n)
                  \/ \E p \in Inputs(n) : Arrive(n, p) \/ Process(n, p) \/ QueueBarrier(n, p) \/ Overtake(n, p)
                  \/ MCRestore(n)
+
+MCNext == Grow \/ Emit \/ Checkpoint \/ Others
 
 MCSpec == MCInit /\ [][MCNext]_vars
 
@@ -44,6 +48,26 @@ MCSpec == MCInit /\ [][MCNext]_vars
 LiveSpec == MCSpec /\ WF_vars(MCNext)
 
 Finishes == (source.length > 0) ~> (IsDrained /\ source.complete.epoch > 0)
+
+------------------------------------------------------------------------------
+(* A backlog. Stream lets the source emit and trigger whenever it likes.   *)
+(* The code sends a backlog in pieces, with an aligned barrier after each. *)
+Piece == 1
+
+LastBarrier == IF source.pending = None THEN source.complete.offset ELSE source.pending.offset
+IsPieceFull == source.emitted = LastBarrier + Piece
+IsPieceOver == source.emitted > LastBarrier /\ (IsPieceFull \/ source.emitted = source.length)
+
+EmitInPiece == ~IsPieceFull /\ Emit
+TriggerAfterPiece == IsPieceOver /\ Trigger
+
+BacklogNext == EmitInPiece \/ TriggerAfterPiece \/ Others
+BacklogSpec == Joined(Entries) /\ [][BacklogNext]_vars /\ WF_vars(BacklogNext)
+
+(* However long the backlog is, a crash takes back the work of two pieces at most. *)
+LittleIsLost == Len(op[Sink].state) <= source.complete.offset + 2 * Piece
+
+CatchesUp == (source.length > 0) ~> (source.complete.offset = source.length)
 
 ------------------------------------------------------------------------------
 (* Witnesses: these must fail. *)
@@ -79,6 +103,9 @@ BugNewestCopy(n, attempt) ==
 
 \* A message of an earlier attempt is taken.
 BugOldMessages(m, attempt) == FALSE
+
+\* The source sends the whole backlog before the first barrier.
+BugOnePiece == FALSE
 
 \* For the cfg without a name. A bounded model ends somewhere, and TLC would call that a deadlock.
 EndlessSpec == MCInit /\ [][MCNext \/ UNCHANGED vars]_vars
