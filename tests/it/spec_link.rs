@@ -45,6 +45,7 @@ const WITHOUT_EVENT: &[(&str, &str, &str)] = &[
     ("ChainReplication", "LearnHas", "each message is the input of its step"),
     ("DeltaSet", "Restart", "a boot is a step of the harness, which every trace has"),
     ("DeltaSet", "SendInterval", "each message is in the effects of its step"),
+    ("DeltaSet", "Probe", "each message is in the effects of its step"),
     ("DeltaSet", "HandleJoined", "each message is the input of its step"),
     ("Abd", "Restart", "a boot is a step of the harness, which every trace has"),
     ("Dynamo", "Restart", "a boot is a step of the harness, which every trace has"),
