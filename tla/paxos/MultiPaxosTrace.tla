@@ -21,7 +21,8 @@ CONSTANTS
     Trace
 VARIABLES
     l,         \* the next record
-    schedule   \* what the executed slots come to, as far as it says who decides: see NothingSaid
+    schedule,  \* what the executed slots come to, as far as it says who decides: see NothingSaid
+    needed     \* needed[s]: no later record has s send, tell of or cast again a vote for an earlier slot
 
 Ev == Trace[l]
 
@@ -131,7 +132,7 @@ Tells(s) == /\ (Ev.action \in {"Choose", "Learn", "Reexecute"} /\ ~Defers) => Re
             /\ Ev.action \in {"TakeSnapshot", "InstallSnapshot"} => Keeps(s)
 
 ------------------------------------------------------------------------------
-TraceInit == Init /\ l = 1 /\ schedule = NothingSaid
+TraceInit == Init /\ l = 1 /\ schedule = NothingSaid /\ needed = [s \in Server |-> 0]
 
 Is(action) == /\ l <= Len(Trace)
               /\ Ev.action = action
@@ -141,10 +142,20 @@ Is(action) == /\ l <= Len(Trace)
 Received == Ev.m \in msgs
 OnlyReceived == TRUE
 
-\* Votes are for slots after the cut, so without holes their number says where they end.
+\* An action copies the votes of its server, so whoever follows a long trace may drop those that no action will look at. Apart
+\* from the records that `needed` knows of, actions look only at slots after those that are chosen, and no restart goes back
+\* beyond `known`.
+Tidied(s) == LET first == IF needed[s] < known[s] THEN needed[s] ELSE known[s]
+             IN  IF first - 1 \in DOMAIN votes[s] THEN Keep(s, first - 1) ELSE votes[s]
+
+Tidy == /\ votes' = [s \in Server |-> Tidied(s)]
+        /\ UNCHANGED <<promised, known, snapshot, cut, volatile, msgs, ghosts, l, schedule, needed>>
+
+\* Without holes, the first slot and the number of votes say where they end.
 LastVoted(s) == LET slots == DOMAIN votes'[s]
-                    end   == cut'[s] + Cardinality(slots)
-                IN  IF slots = (cut'[s] + 1)..end THEN end ELSE Greatest(slots, cut'[s])
+                    some  == IF slots = {} THEN cut'[s] + 1 ELSE CHOOSE i \in slots : TRUE
+                    end   == some + Cardinality(slots) - 1
+                IN  IF slots = some..end THEN end ELSE Greatest(slots, cut'[s])
 
 \* What was seen afterwards is what the spec says.
 Post(s) ==
@@ -191,10 +202,11 @@ Act(s) ==
 TraceNext == /\ l <= Len(Trace)
              /\ Act(Ev.node)
              /\ schedule' = Executed(schedule, Len(decided) + 1)
+             /\ needed' = IF "needed" \in DOMAIN Ev THEN [needed EXCEPT ![Ev.node] = Ev.needed] ELSE needed
              /\ Tells(Ev.node)
              /\ Post(Ev.node)
 
-TraceSpec == TraceInit /\ [][TraceNext]_<<vars, l, schedule>>
+TraceSpec == TraceInit /\ [][TraceNext]_<<vars, l, schedule, needed>>
 
 TraceNotAccepted == l <= Len(Trace)
 ==============================================================================

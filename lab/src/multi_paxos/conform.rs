@@ -1,4 +1,6 @@
 //! Turns the steps of Multi-Paxos into actions of its spec, as `tla/paxos/MultiPaxosTrace.tla` reads them.
+use std::collections::BTreeMap;
+
 use serde_json::{Value as Json, json};
 use synod_kv::{Command, Output, Store};
 use synod_paxos::multi::{
@@ -98,6 +100,38 @@ impl Conforms for MultiPaxos {
     fn judge() -> Option<Box<dyn Judge<MultiPaxosNode>>> {
         Some(Box::new(judge::MultiPaxosJudge::default()))
     }
+
+    /// Now and then an action says the first slot whose vote a later action of its server needs, so that the trace spec can drop earlier
+    /// votes.
+    fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+        const EVERY: u64 = 16;
+        // For each server, the first slot that it needs later, and the slot at which it says so next.
+        let mut later = BTreeMap::<String, (u64, u64)>::new();
+        for (_, action) in actions.iter_mut().rev() {
+            let node = action["node"].as_str().unwrap_or_default().to_owned();
+            let (needed, told_at) = later.entry(node).or_insert((u64::MAX, u64::MAX));
+            *needed = first_slot_needed(action).map_or(*needed, |slot| slot.min(*needed));
+            if let Some(through) =
+                action["through"].as_u64().filter(|through| (EVERY..*told_at).contains(through))
+            {
+                action["needed"] = json!(through.min(*needed));
+                *told_at = through - EVERY;
+            }
+        }
+        actions
+    }
+}
+
+/// The first slot whose vote this action sends, tells of, or casts, even if the slot is chosen.
+fn first_slot_needed(action: &Json) -> Option<u64> {
+    let first = match action["action"].as_str()? {
+        "Promise" => return action["m"]["chosen"].as_u64(),
+        "SendAccept" => &action["first"],
+        "Accept" => &action["m"]["first"],
+        _ => return None,
+    };
+    // A message without proposals has 0.
+    first.as_u64().filter(|first| *first > 0)
 }
 
 /// A server that boots executes its log again and notes no event for it, so the action is recognised by the boot.
