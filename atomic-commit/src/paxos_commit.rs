@@ -51,8 +51,7 @@ use leader::Leading;
 mod acceptor;
 mod participant;
 
-mod tally;
-pub(crate) use tally::Proposal;
+pub(crate) mod tally;
 pub use tally::Tally;
 
 /// A node: it leads transactions, holds a part of the keys, and is an acceptor.

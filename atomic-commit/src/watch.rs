@@ -12,7 +12,7 @@ use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation, Wh
 use crate::{
     CommitEvent, Fact, Protocol, TxnId,
     invariants::{self, Checked, name},
-    paxos_commit::{Proposal, Tally},
+    paxos_commit::tally::{Proposal, Tally},
     transaction::Decision,
 };
 
