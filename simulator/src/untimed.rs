@@ -20,7 +20,8 @@
 //! A list is a run with perfect clocks and very uneven delays. Time goes on by a millisecond for each
 //! action, and to the earliest moment that the contract allows when a timer fires (rule 4). So nodes that
 //! read `now()` can be replayed too. A violation that needs *wrong* clocks cannot: the list does not
-//! fail, and the violation needs the times of its run ([`keyed`](crate::keyed)).
+//! fail, and the violation needs the times of its run ([`keyed`](crate::keyed)). The clock of a node whose disk was replaced
+//! begins at zero with each boot, as that of a real node does.
 
 mod action;
 pub use action::{Action, Address};

@@ -4,7 +4,7 @@
 //! restarts, lost disks or elections, and then arrive within one round trip. So a run has one to three *episodes*, each about one node, the
 //! asker:
 //!
-//! 1. **Ask.** A timer or a client makes the asker send something. One round of its messages reaches only some nodes. Copies of these
+//! 1. **Ask.** A timer, a client or a restart makes the asker send something. One round of its messages reaches only some nodes. Copies of these
 //!    requests, and the replies to them, are *held*. Everything else of that round is lost.
 //! 2. **Forget.** The asker and those who replied restart, or lose their disks one after the other. The others go on, perhaps without
 //!    the asker: they elect, serve clients, and get the held requests once more, which makes more held replies.
@@ -85,6 +85,8 @@ enum Stimulus {
     Timers,
     /// The others also miss the first thing that they wait for, such as a heartbeat, and so they are ready to vote.
     TimersEverywhere,
+    /// The asker restarts or gets a new disk, and then asks the others to let it in or to bring it up to date.
+    Restart,
 }
 
 struct Episode {
@@ -110,6 +112,9 @@ impl Schedule<'_> {
         if stimulus == Stimulus::Timers && !self.cluster.favourites().is_empty() && self.draws.chance(0.6) {
             stimulus = Stimulus::TimersEverywhere;
         }
+        if self.draws.chance(0.12) {
+            stimulus = Stimulus::Restart;
+        }
         let asker = self.node(&all, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
         let call = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
         let wipes = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
@@ -120,10 +125,13 @@ impl Schedule<'_> {
         if requests.is_empty() {
             return false;
         }
+        if stimulus == Stimulus::Restart {
+            self.wait_until_joined(asker, &all);
+        }
         // A node with a new disk has to join, so it is rarely cut off.
         let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
         let others = without(&all, &[asker]);
-        if self.draws.chance(0.9) {
+        if stimulus != Stimulus::Restart && self.draws.chance(0.9) {
             self.renew();
             self.forget(&episode, &repliers);
         }
@@ -143,7 +151,7 @@ impl Schedule<'_> {
         true
     }
 
-    /// Calls the asker, and fires its timers if they are the stimulus. The group hears of a call that is not.
+    /// Calls the asker. If the call is not the stimulus, the group works on it, and the stimulus follows.
     fn stimulate(&mut self, episode: &Episode, group: &[NodeId]) {
         let Episode { asker, stimulus, .. } = *episode;
         self.sent.clear();
@@ -154,11 +162,16 @@ impl Schedule<'_> {
             return;
         }
         self.exchange(group);
+        if stimulus == Stimulus::Restart {
+            self.renew();
+            self.restart(asker, episode.wipes);
+            // Some nodes ask only when they hear of a leader.
+            return self.cluster.favourites().into_iter().for_each(|node| self.fire_first(node));
+        }
         if stimulus == Stimulus::TimersEverywhere {
             for other in without(&without(&self.all, &[asker]), &self.cluster.favourites()) {
-                self.cluster.fire(other, &|timer| timer.place == 0);
+                self.fire_first(other);
             }
-            self.collect();
         }
         self.sent.clear();
         self.renew();
@@ -221,28 +234,27 @@ impl Schedule<'_> {
         }
         self.draws.shuffle(&mut victims);
         while let Some(victim) = victims.pop() {
-            if self.cluster.is_spared(victim) {
-                continue;
-            }
-            let is_wiped = episode.wipes && self.cluster.may_wipe(victim);
-            let lose = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
-            self.cluster.crash(victim, lose);
-            if is_wiped {
-                self.cluster.wipe(victim);
-            }
-            self.cluster.boot(victim);
-            self.collect();
-            if is_wiped {
+            if self.restart(victim, episode.wipes) {
                 // Those who have not forgotten yet stay away: they would tell the cluster what only they know.
-                let group = without(&self.all, &victims);
-                for _ in 0..20 {
-                    self.time_passes(&group, 1);
-                    if self.cluster.has_joined(victim) {
-                        break;
-                    }
-                }
+                self.wait_until_joined(victim, &without(&self.all, &victims));
             }
         }
+    }
+
+    /// Returns whether the node got a new disk.
+    fn restart(&mut self, node: NodeId, wipes: bool) -> bool {
+        if self.cluster.is_spared(node) {
+            return false;
+        }
+        let is_wiped = wipes && self.cluster.may_wipe(node);
+        let lose = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
+        self.cluster.crash(node, lose);
+        if is_wiped {
+            self.cluster.wipe(node);
+        }
+        self.cluster.boot(node);
+        self.collect();
+        is_wiped
     }
 
     fn ask_again(&mut self, asker: NodeId, repliers: &[NodeId]) {
@@ -278,6 +290,20 @@ impl Schedule<'_> {
             self.collect();
             self.exchange(group);
         }
+    }
+
+    fn wait_until_joined(&mut self, node: NodeId, group: &[NodeId]) {
+        for _ in 0..40 {
+            self.time_passes(group, 1);
+            if self.cluster.has_joined(node) {
+                break;
+            }
+        }
+    }
+
+    fn fire_first(&mut self, node: NodeId) {
+        self.cluster.fire(node, &|timer| timer.place == 0);
+        self.collect();
     }
 
     /// Lets the group hear nothing for so long that all its timeouts end, and then recover.

@@ -51,6 +51,8 @@ struct Station<N: Node> {
     timers: SortedMap<N::Timer, Armed>,
     /// How often the disk was replaced.
     wipes: u64,
+    /// When the node's clock read zero.
+    clock_began: Time,
 }
 
 #[derive(Clone, Copy)]
@@ -87,7 +89,12 @@ impl<N: Node> Station<N> {
             waiting: VecDeque::new(),
             timers: SortedMap::default(),
             wipes,
+            clock_began: Time::ZERO,
         }
+    }
+
+    fn clock(&self, now: Time) -> Time {
+        Time::ZERO.after(now - self.clock_began)
     }
 
     fn written(&self) -> u64 {

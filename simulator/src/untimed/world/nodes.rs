@@ -56,7 +56,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     pub(super) fn handle(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
         let Some(node) = &mut self.nodes[place(id)] else { return };
-        let (effects, clock) = (&mut self.effects, self.now);
+        let (effects, clock) = (&mut self.effects, self.stations[place(id)].clock(self.now));
         let view = inside_node(|| {
             effects.step(clock, node, input);
             node.view()
@@ -74,9 +74,13 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     pub(super) fn boot(&mut self, id: NodeId) {
-        let station = &self.stations[place(id)];
+        let station = &mut self.stations[place(id)];
+        // The clock of a real node begins at zero, so a reading cannot tell a new disk from the lost one.
+        if station.wipes > 0 {
+            station.clock_began = self.now;
+        }
         let (records, durable) = (station.synced, station.durable.clone());
-        let (effects, config, clock) = (&mut self.effects, &self.config, self.now);
+        let (effects, config, clock) = (&mut self.effects, &self.config, station.clock(self.now));
         effects.set_disk(station.wipes);
         let booted = inside_node(|| {
             let node = effects.boot(clock, id, config, durable.clone());
