@@ -120,8 +120,8 @@ pub trait Simulated: Algorithm {
         false
     }
 
-    /// How long a sweep waits after the heal for calls to take effect. To come to agree, a cluster has this time once for every eight
-    /// of its nodes.
+    /// How long a sweep waits after the heal for calls to take effect. To finish what they owe, nodes have this time once for every
+    /// 3,000 calls of the run. To come to agree, they have it once for every eight nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
     // ── Which faults ──

@@ -167,9 +167,14 @@ pub fn after_the_heal(liveness: &Liveness) -> String {
     }
 }
 
-/// The settings for a cluster of another size. An algorithm need not be able to adapt them: then they are the usual ones.
+/// The settings for a cluster of another size. An algorithm need not be able to adapt them: then they are the usual ones. Settings that
+/// were made for lost disks stay so, or a smaller cluster could fail for lack of them.
 pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) -> ConfigOf<A> {
-    if from == to { config.clone() } else { A::resized(config, to) }
+    if from == to {
+        return config.clone();
+    }
+    let resized = A::resized(config, to);
+    if A::losing_disks(config.clone()) == *config { A::losing_disks(resized) } else { resized }
 }
 
 /// Whether a cluster of this size can do without the disk of this node.

@@ -71,8 +71,15 @@ impl Config {
 /// The two ends send each other these packets. The messages of a channel are numbered from 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Packet<M> {
-    Data { number: u64, body: M },
-    Ack { number: u64 },
+    Data {
+        number: u64,
+        body: M,
+    },
+    /// The number ties this to its message. A message leaves after its number is durable, and the acknowledgement after the message
+    /// is taken durably, so no crash gives the number to another message. A lost disk would, and a link does not survive one.
+    Ack {
+        number: u64,
+    },
 }
 
 /// The timer for what this node has not acknowledged.

@@ -119,13 +119,19 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
                 first_commit_after: first - *since,
                 all_after: self.now - *since,
             };
-            self.phase = Phase::Settling { core, until: self.now.after(self.config.liveness.within) };
+            self.phase = Phase::Settling { core, until: self.now.after(self.settles_within()) };
             self.check_settled();
         }
     }
 
+    /// The time of the liveness goal, once for every 3,000 calls. The backlog that faults leave behind can grow with the run.
+    fn settles_within(&self) -> Duration {
+        self.config.liveness.within.saturating_mul((self.calls.len() / 3_000).max(1) as u32)
+    }
+
     /// Ends the phase if no healed node owes anything, or if the time for that is over.
     pub(crate) fn check_settled(&mut self) {
+        let within = self.settles_within();
         let Phase::Settling { core, until } = &mut self.phase else { return self.check_convergence() };
         let owes = |id: &NodeId| Some((*id, (self.hooks.unsettled)(self.nodes[place(*id)].as_ref()?)?));
         if let Some((who, owes)) = core.iter().find_map(owes) {
@@ -133,7 +139,6 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
                 return;
             }
-            let within = self.config.liveness.within;
             self.liveness = Liveness::Unsettled { core: std::mem::take(core), who, owes, within };
             self.phase = Phase::Over;
         } else if self.hooks.disagreement.is_some() {

@@ -88,7 +88,7 @@ impl Algorithm for RollCall {
     const LEAST_NODES: u32 = 2;
 
     fn config(nodes: u32) -> (u32, u8) {
-        (nodes, SURVIVES.get())
+        (nodes, SURVIVES.get().min(RESTARTS))
     }
 }
 
@@ -101,6 +101,10 @@ impl Simulated for RollCall {
     const FAULTS: &'static [Fault] = &Fault::EVERY;
 
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
+
+    fn losing_disks((nodes, _): (u32, u8)) -> (u32, u8) {
+        (nodes, SURVIVES.get())
+    }
 }
 
 /// The first counterexample of the untimed runs of a hundred seeds. It must replay.
@@ -136,4 +140,14 @@ fn a_number_on_disk_repeats_after_the_disk_is_lost() {
 #[test]
 fn a_number_that_names_the_disk_never_repeats() {
     assert!(counterexample(LOST_DISKS).is_none());
+}
+
+#[test]
+fn a_smaller_cluster_keeps_the_settings_for_lost_disks() {
+    SURVIVES.set(LOST_DISKS);
+    let resized = |survives| (Subject::of::<RollCall>().resized)(&serde_json::json!([5, survives]), 5, 3);
+    assert_eq!(
+        [resized(LOST_DISKS), resized(RESTARTS)],
+        [LOST_DISKS, RESTARTS].map(|it| serde_json::json!([3, it]))
+    );
 }
