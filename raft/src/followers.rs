@@ -3,7 +3,7 @@ use alloc::{collections::VecDeque, vec::Vec};
 
 use synod_protocol::{Names, NodeId, Renamed};
 
-use crate::{Index, Settings, install::Sending, settings::reaches};
+use crate::{Index, Settings, install::Sending, settings::reaches, snapshot::Lag};
 
 /// What the leader knows of each follower, by name. A list: clusters are small, and each reply asks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -87,14 +87,14 @@ pub(crate) struct Progress {
     pub(crate) in_flight: VecDeque<(Index, usize)>,
     /// A heartbeat interval began with something in flight, and nothing was acknowledged since.
     pub(crate) stalled: bool,
-    /// It answered since the last check of the quorum. For a learner, a request to make it a voter resets this too.
+    /// It answered since the last check of the quorum.
     pub(crate) heard: bool,
     /// The latest round that it confirmed.
     pub(crate) round: u64,
     /// The snapshot that it is being sent, because the leader has dropped what it lacks.
     pub(crate) sending: Option<Sending>,
-    /// What it lacked when the leader last took a snapshot: parts of the snapshot that it is being sent, and then entries.
-    pub(crate) backlog: (usize, u64),
+    /// How it has kept up with the leader's snapshots.
+    pub(crate) lag: Lag,
 }
 
 impl Progress {
@@ -109,7 +109,7 @@ impl Progress {
             heard: false,
             round: 0,
             sending: None,
-            backlog: (0, 0),
+            lag: Lag::default(),
         }
     }
 

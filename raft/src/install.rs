@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Effects, NodeId, Shared, StateMachine};
 
 use crate::{
-    Body, Index, Outcome, RaftEvent, Record, Server, Settings, Snapshot, SnapshotHead, SnapshotRefusal, Term,
+    Body, Index, Outcome, RaftEvent, Record, Server, Snapshot, SnapshotHead, SnapshotRefusal, Term,
     node::Role,
 };
 
@@ -100,19 +100,6 @@ impl<S: StateMachine> Server<S> {
 }
 
 impl Sending {
-    /// How many parts of the snapshot the follower lacks: at least one until it has installed it. A snapshot that fits into one message
-    /// is as quick as entries, and has no parts.
-    ///
-    /// Chunks travel one at a time, and entries `max_appends_in_flight` messages at a time. So a follower that can keep up with the log
-    /// receives at least that fraction of a snapshot before the next one is due. A part is half of that.
-    pub(crate) fn parts_left(&self, settings: &Settings) -> usize {
-        let bytes = self.snapshot.state.len();
-        if settings.max_bytes_per_message.is_none_or(|most| bytes <= most) {
-            return 0;
-        }
-        (bytes - self.sent) / bytes.div_ceil(settings.max_appends_in_flight.saturating_mul(2)) + 1
-    }
-
     /// So many bytes from `offset` on, and the rest of the last character.
     fn chunk(&self, offset: usize, bytes: usize) -> Chunk {
         let rest = &self.snapshot.state[offset..];

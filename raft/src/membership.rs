@@ -21,7 +21,8 @@ use crate::{Denial, Index, Members, Payload, RaftEvent, Response, Server, Timer,
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Change {
     /// The new voters get the log first, or nothing could be committed until they have it (dissertation §4.2.1). They have caught up
-    /// when they store `target`, which is what was committed at most an election timeout ago, and have answered since then.
+    /// when they store `target`, which is at least what was committed an election timeout ago, and have answered since the last check
+    /// of the quorum.
     CatchingUp { caller: Caller, wanted: Arc<Members>, target: Index },
     /// Nobody waits for a change that an earlier leader began, until its client asks again.
     InLog { caller: Option<Caller> },
@@ -77,22 +78,26 @@ impl<S: StateMachine> Server<S> {
             None if leadership.transfer.is_none() => {
                 let wanted = Arc::new(wanted);
                 out.note(RaftEvent::BeganChange { term, wanted: wanted.clone() });
-                if let Some(timeout) = self.settings.catch_up_timeout {
-                    out.set_timer(Timer::CatchUp, timeout..timeout);
-                }
-                let mut newcomers = leadership.followers.add(wanted.all(), self.id, last_index);
-                // A learner may have the whole log and be down, so it has to answer again before it becomes a voter.
-                for &learner in self.members.learners().iter().filter(|learner| wanted.votes(**learner)) {
-                    if let Some(progress) = leadership.followers.get_mut(learner) {
-                        progress.heard = false;
-                        newcomers.push(learner);
-                    }
-                }
-                leadership.change =
-                    Some(Change::CatchingUp { caller: from, wanted, target: self.commit_index });
+                let may_have_replied = |voter: &NodeId| {
+                    !self.members.votes(*voter)
+                        && (leadership.has_dropped_followers || leadership.followers.get(*voter).is_some())
+                };
+                let needs_new_entry = wanted.voters().iter().any(may_have_replied);
+                let newcomers = leadership.followers.add(wanted.all(), self.id, last_index);
+                self.arm_catch_up_timeout(out);
                 for newcomer in newcomers {
                     self.heartbeat_to(newcomer, out);
                 }
+                // A server that this leader has replicated to may have the whole log and be down, and its replies may still be on
+                // their way. So it has to store a new entry, which repeats the present members. No earlier reply acknowledges that.
+                let target = if needs_new_entry {
+                    self.append_members(Members::clone(&self.members), None, out);
+                    last_index.next()
+                } else {
+                    self.commit_index
+                };
+                let Role::Leader(leadership) = &mut self.role else { return };
+                leadership.change = Some(Change::CatchingUp { caller: from, wanted, target });
                 self.continue_change(out);
             }
             _ => self.deny(from, Denial::ChangeUnderWay, out),
@@ -180,24 +185,33 @@ impl<S: StateMachine> Server<S> {
         if let Role::Leader(leadership) = &mut self.role
             && let Some(Change::CatchingUp { target, .. }) = &mut leadership.change
         {
-            *target = self.commit_index;
+            *target = self.commit_index.max(*target);
+        }
+    }
+
+    fn arm_catch_up_timeout(&self, out: &mut Effects<Self>) {
+        if let Some(timeout) = self.settings.catch_up_timeout {
+            out.set_timer(Timer::CatchUp, timeout..timeout);
         }
     }
 
     pub(crate) fn on_catch_up_timeout(&mut self, out: &mut Effects<Self>) {
-        if let Role::Leader(leadership) = &self.role
-            && let Some(Change::CatchingUp { caller, .. }) = leadership.change
-            && let Some(laggard) = self.laggard()
-        {
-            self.deny(caller, Denial::NotCaughtUp(laggard), out);
-            self.end_change();
-        }
+        let Role::Leader(leadership) = &self.role else { return };
+        let Some(Change::CatchingUp { caller, .. }) = leadership.change else { return };
+        // Without a laggard the change waits for a commit, and a new voter may still fail before that.
+        let Some(laggard) = self.laggard() else { return self.arm_catch_up_timeout(out) };
+        self.deny(caller, Denial::NotCaughtUp(laggard), out);
+        self.end_change();
     }
 
+    /// A denied change may leave an entry with members behind, which has to be committed before the next change begins.
     fn end_change(&mut self) {
+        let unfinished = self.unfinished_change();
         let Role::Leader(leadership) = &mut self.role else { return };
-        leadership.change = None;
+        leadership.change = unfinished;
+        let before = leadership.followers.len();
         leadership.followers.keep_only(&self.members.all());
+        leadership.has_dropped_followers |= leadership.followers.len() < before;
     }
 }
 

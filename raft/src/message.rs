@@ -39,6 +39,9 @@ pub enum Body<C> {
     ///
     /// The reply waits for the follower's disk. If that disk is lost later, the acknowledgement still counts, because the follower's
     /// floor then stands behind all that it acknowledged.
+    ///
+    /// The index also ties it to a change of members. A new voter that may have replied to this leader before has to acknowledge an
+    /// entry that was appended after the change was asked for (`membership.rs`).
     AppendEntriesReply {
         /// The round of the request, given back.
         round: u64,
@@ -54,8 +57,10 @@ pub enum Body<C> {
     /// A heartbeat that asks nothing about the log. A follower that has the entry `committed` may apply it.
     Heartbeat { committed: LastLog, round: u64 },
     /// It confirms reads and leases, and is tied to its request as a [`Body::AppendEntriesReply`] is. It may leave before its term is
-    /// durable, because it only says that its sender had voted in no later term. No crash makes that false, and a vote that was
-    /// forgotten with a disk elects nobody (`rejoin.rs`).
+    /// durable, because it only says that its sender had voted in no later term. No crash makes that false. A vote that was forgotten
+    /// with a disk can elect its candidate, but then its voter is never admitted in an earlier term (`rejoin.rs`).
+    ///
+    /// A late one may be from a server that is down by now, so it never shows that a new voter has caught up.
     HeartbeatReply { round: u64 },
     /// From a leader to itself: when it arrives, the leader's log is durable up to here. It may arrive after a crash, and then its
     /// term is one that the server does not lead again.
@@ -81,8 +86,8 @@ pub enum Body<C> {
     Join { disk: u64 },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
     ///
-    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it comes from whoever replaces the disk. They must
-    /// never give one server the same number twice.
+    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it comes from whoever replaces the disk. Each new
+    /// disk of a server must have a higher number, because a leader takes a `Join` with a lower one for a late message.
     Admit { disk: u64, floor: Index },
     /// The [`Body::RequestVote`] of a server whose disk was replaced `disk` times. The server may have stood in this term with an
     /// earlier disk and an older log, and votes for that log may still be on their way.

@@ -24,12 +24,17 @@ pub(crate) struct OwnDisk {
     in_flight: VecDeque<Index>,
     /// A heartbeat interval began with something in flight, and nothing became durable since.
     stalled: bool,
-    /// At so many checks of the quorum in a row, another voter stored more than this disk, which had made no progress.
+    /// At so many checks of the quorum in a row, the followers had committed without this disk and it had made no progress.
     late_checks: u8,
+    /// At so many checks in a row, another voter stored more than this disk, which had made no progress.
+    checks_behind: u32,
 }
 
 /// A disk that is late at so many checks counts as hung.
 const HUNG_AFTER: u8 = 3;
+
+/// A disk that is only behind counts as hung after so many of the longest election timeouts that back-off allows.
+const HUNG_AFTER_TIMEOUTS: u32 = 4;
 
 impl<S: StateMachine> Server<S> {
     /// Sends a message of the leader, early if its term is durable: a server that lost its term in a crash could lead it again, with
@@ -100,7 +105,7 @@ impl<S: StateMachine> Server<S> {
             return;
         }
         out.note(RaftEvent::Stored { term, index });
-        (disk.stored, disk.stalled, disk.late_checks) = (index, false, 0);
+        (disk.stored, disk.stalled, disk.late_checks, disk.checks_behind) = (index, false, 0, 0);
         while disk.in_flight.pop_front_if(|asked| *asked <= index).is_some() {}
         self.ask_own_disk(out);
         self.advance_commit_index(out);
@@ -109,19 +114,28 @@ impl<S: StateMachine> Server<S> {
     }
 
     /// A leader whose disk hangs answers no client, because replies wait for its records, and its early heartbeats keep the others
-    /// from replacing it. It steps down if its disk makes no progress while another voter stores more. It does not wait for a
-    /// commit without it, because the others may be a quorum that it cannot reach. It stays if all disks are slow, or if every quorum
-    /// needs its disk anyway.
+    /// from replacing it. It steps down if its disk makes no progress, in two cases:
+    ///
+    /// 1. The others commit without it. They can replace it, so it waits only a few checks.
+    /// 2. Another voter stores more. The others may be a quorum that it cannot reach, but they may also be down or just as slow, and
+    ///    then nobody can replace it. So it waits for longer than a sync can take on a disk that still wins elections.
+    ///
+    /// It stays if no voter stores more, or if every quorum needs its disk.
     ///
     /// Spec: RaftPreVote!StepDown
     pub(crate) fn check_own_disk(&mut self, out: &mut Effects<Self>) {
         let (own, can_be_spared) = (self.own_match_index(), self.members.is_quorum(|voter| voter != self.id));
+        let is_late = can_be_spared && own < self.commit_index && self.has_committed_in_its_term();
+        // One check follows another after the longest election timeout without back-off.
+        let most_checks =
+            2_u32.saturating_pow(self.settings.max_backoffs.into()).saturating_mul(HUNG_AFTER_TIMEOUTS);
         let Role::Leader(leadership) = &mut self.role else { return };
-        let is_late = can_be_spared
+        let is_behind = can_be_spared
             && leadership.followers.iter().any(|(id, it)| self.members.votes(*id) && it.match_index > own);
         let disk = &mut leadership.own_disk;
         disk.late_checks = if is_late { disk.late_checks + 1 } else { 0 };
-        if disk.late_checks >= HUNG_AFTER {
+        disk.checks_behind = if is_behind { disk.checks_behind + 1 } else { 0 };
+        if disk.late_checks >= HUNG_AFTER || disk.checks_behind >= most_checks {
             self.name_successor(out);
             out.note(RaftEvent::DiskHangs { term: self.current_term() });
             self.become_follower(None, out);

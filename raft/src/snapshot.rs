@@ -8,7 +8,10 @@ use core::{hash::Hasher, time::Duration};
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Digest, Effects, Image, Replicated, Shared, StateMachine};
 
-use crate::{Index, LastLog, Members, RaftEvent, Record, Server, Timer, node::Role, sessions::Expiry};
+use crate::{
+    Index, LastLog, Members, RaftEvent, Record, Server, Timer, followers::Progress, node::Role,
+    sessions::Expiry,
+};
 
 /// The replicated state after some entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -29,6 +32,17 @@ pub struct SnapshotHead {
     /// The length of the state.
     pub bytes: usize,
     pub checksum: u64,
+}
+
+/// What decides whether a leader keeps entries for a follower that is behind its last snapshot.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Lag {
+    /// The least that it lacked at a snapshot since it fell behind: whether it lacked a snapshot, and then how many entries.
+    best: (bool, u64),
+    /// The leader has taken so many snapshots since then.
+    snapshots_without_gain: usize,
+    /// The last snapshot that it has asked for chunks of. This is forgotten when it lacks nothing at a snapshot.
+    transfer: Option<Index>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -112,23 +126,32 @@ impl<S: StateMachine> Server<S> {
     ///
     /// 1. The follower is no further behind than the last snapshot. Else the slowest one would get each snapshot in place of a few
     ///    entries.
-    /// 2. Its backlog has shrunk since the last snapshot. Else each transfer under load would be given up for a newer snapshot.
+    /// 2. Its backlog is at its best. A follower that has taken up a transfer may also go a few snapshots without gain. Else each
+    ///    transfer under load would be given up for a newer snapshot.
     ///
-    /// A follower that makes less progress could never catch up, and must not make the leader's log grow.
+    /// Chunks travel one at a time, and entries `max_appends_in_flight` messages at a time. So a follower that can keep up with the log
+    /// receives a snapshot while the leader takes about that many. It gets twice as long, and two more snapshots for the first and the
+    /// last message. A slower follower could never catch up, and must not make the leader's log grow.
     fn first_needed(&mut self) -> Index {
         let (base, last_snapshot, applied) =
             (self.log().base(), self.log().snapshot_index(), self.last_applied);
+        let patience = self.settings.max_appends_in_flight.saturating_add(1).saturating_mul(2);
         let Role::Leader(leadership) = &mut self.role else { return applied };
         let mut needed = applied;
-        for progress in leadership.followers.iter_mut() {
-            let (parts_left, will_have) = match &progress.sending {
-                Some(sending) => (sending.parts_left(&self.settings), sending.snapshot.index()),
-                None => (0, progress.match_index),
-            };
-            let backlog = (parts_left, applied.0.saturating_sub(will_have.0));
-            let is_gaining = will_have >= base && backlog < progress.backlog;
-            progress.backlog = backlog;
-            if will_have >= last_snapshot || is_gaining {
+        for Progress { sending, match_index, lag, .. } in leadership.followers.iter_mut() {
+            let will_have = sending.as_ref().map_or(*match_index, |sending| sending.snapshot.index());
+            let backlog = (sending.is_some(), applied.0.saturating_sub(will_have.0));
+            let transfer = sending.as_ref().filter(|it| it.sent > 0).map(|it| it.snapshot.index());
+            let is_close = will_have >= last_snapshot;
+            if backlog == (false, 0) || transfer > lag.transfer {
+                *lag = Lag { best: backlog, snapshots_without_gain: 0, transfer };
+            } else if backlog <= lag.best || (is_close && sending.is_none()) {
+                (lag.best, lag.snapshots_without_gain) = (backlog, 0);
+            } else {
+                lag.snapshots_without_gain += 1;
+            }
+            let may_catch_up = lag.snapshots_without_gain < lag.transfer.map_or(1, |_| patience);
+            if is_close || (may_catch_up && will_have >= base) {
                 needed = needed.min(will_have);
             }
         }

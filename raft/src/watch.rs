@@ -150,7 +150,12 @@ impl<S: StateMachine> Watch<S> {
         if let Some(term) = leads
             && before.leads != leads
         {
-            self.elected(node, term)?;
+            // The same step appends the leader's first entry, and may append C_new after it.
+            let ended_at = effects.iter().find_map(|effect| match effect {
+                Effect::Event(RaftEvent::BecameLeader { last_index, .. }) => Some(*last_index),
+                _ => None,
+            });
+            self.elected(node, term, ended_at.unwrap_or(now.last_index.previous()))?;
         }
         self.applied(node, before.commit_index)
     }
@@ -169,9 +174,8 @@ impl<S: StateMachine> Watch<S> {
     }
 
     /// 1. and 4.: nobody led this term before, and the new leader has what was committed in earlier ones.
-    fn elected(&mut self, leader: &Server<S>, term: Term) -> Checked {
-        // The leader has just appended its first entry.
-        let (id, last) = (leader.id(), leader.log().up_to(leader.log().last_index().previous()));
+    fn elected(&mut self, leader: &Server<S>, term: Term, last_index: Index) -> Checked {
+        let (id, last) = (leader.id(), leader.log().up_to(last_index));
         if let Some((first, _)) = self.leaders.insert(term, (id, last)) {
             let story = match first == id {
                 true => format!("{id} was elected twice in term {term}"),

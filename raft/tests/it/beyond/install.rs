@@ -105,7 +105,7 @@ fn a_silent_follower_is_sent_no_data() {
 /// The log continues the snapshot under way after one newer snapshot, and no longer after two.
 #[test]
 fn chunks_of_two_snapshots_are_never_mixed() {
-    for newer in [1, 2] {
+    for newer in [1, 12] {
         let mut cluster = with_two_chunks_sent();
         let first = cluster.snapshot_of(1);
         cluster.isolate(3);
@@ -165,51 +165,58 @@ fn late_entries_that_a_snapshot_has_replaced_change_nothing() {
     assert!(matches!(cluster.last_event(), RaftEvent::HandledAppendEntries { matched: true, .. }));
 }
 
-/// A snapshot has some twenty chunks, and a message has one entry. n3 has been down for two snapshots.
-fn with_n3_back_under_load() -> Servers {
+/// A snapshot has about one chunk for each key, and a message has one entry. n3 is down for some snapshots.
+fn with_n3_back_under_load(keys: u64) -> Servers {
     let mut cluster =
         led(3, |it| (it.snapshot_after_bytes, it.max_bytes_per_message) = (Some(200), Some(200)));
     cluster.crash(3);
-    (0..20).for_each(|_| round_trip(&mut cluster, 3));
+    (0..20).for_each(|_| round_trip(&mut cluster, keys));
     cluster.restart(3);
     cluster
 }
 
-/// Clients write so often. Then each message on its way arrives, and so does its reply.
-fn round_trip(cluster: &mut Servers, writes: u64) {
-    for _ in 0..writes {
-        let key = cluster.node(1).log().last_index().0 % 20;
+/// Clients write three times. Then each message on its way arrives, and so does its reply.
+fn round_trip(cluster: &mut Servers, keys: u64) {
+    for _ in 0..3 {
+        let key = cluster.node(1).log().last_index().0 % keys;
         cluster.ask(1, put_text(key, "x".repeat(160)));
     }
     cluster.fire(1, Timer::Heartbeat);
     for _ in 0..2 {
-        (0..cluster.network.len()).for_each(|_| cluster.deliver_one(|_| true));
-    }
-    if cluster.is_armed(1, Timer::Snapshot) {
-        cluster.fire(1, Timer::Snapshot);
+        for _ in 0..cluster.network.len() {
+            cluster.deliver_one(|_| true);
+            // The timer has length zero.
+            if cluster.is_armed(1, Timer::Snapshot) {
+                cluster.fire(1, Timer::Snapshot);
+            }
+        }
     }
 }
 
 /// Four messages of entries may be on their way, so n3 keeps up with three writes in each round trip.
 #[test]
 fn a_follower_that_can_keep_up_with_the_log_comes_back_under_load() {
-    let mut cluster = with_n3_back_under_load();
-    (0..120).for_each(|_| round_trip(&mut cluster, 3));
-    assert_eq!(cluster.node(3).log().last(), cluster.node(1).log().last());
-    assert_eq!(cluster.count(3, "installed_snapshot"), 1);
+    for keys in [1, 2, 3, 4, 5, 6, 8, 12, 20] {
+        let mut cluster = with_n3_back_under_load(keys);
+        (0..30 + 5 * keys).for_each(|_| round_trip(&mut cluster, keys));
+        assert_eq!(cluster.node(3).log().last(), cluster.node(1).log().last(), "{keys} keys");
+        assert_eq!(cluster.count(3, "installed_snapshot"), 1, "{keys} keys");
+    }
 }
 
-/// n3 gets one chunk in seven round trips, which is about the time between two snapshots.
+/// A snapshot is due about every ten entries. n3 either never answers, or answers in two of ten round trips.
 #[test]
-fn a_transfer_that_is_too_slow_does_not_make_the_log_grow() {
-    let mut cluster = with_n3_back_under_load();
-    for round in 0..120 {
-        cluster.isolate(3);
-        if round % 7 < 2 {
-            cluster.heal();
+fn a_follower_that_is_down_or_too_slow_does_not_make_the_log_grow() {
+    for (answers, most) in [(0, 30), (2, 220)] {
+        let mut cluster = with_n3_back_under_load(8);
+        for round in 0..120 {
+            cluster.isolate(3);
+            if round % 10 < answers {
+                cluster.heal();
+            }
+            round_trip(&mut cluster, 8);
+            assert!(cluster.terms(1).len() < most, "round {round}");
         }
-        round_trip(&mut cluster, 3);
-        assert!(cluster.terms(1).len() < 120, "round {round}");
+        assert_eq!(chunk_lengths(&cluster).iter().any(|bytes| *bytes > 0), answers > 0);
     }
-    assert!(chunk_lengths(&cluster).len() > 10);
 }

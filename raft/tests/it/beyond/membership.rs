@@ -157,6 +157,51 @@ fn a_learner_that_is_down_has_not_caught_up() {
     }
 }
 
+/// n4 and n5 are still learners, or have been removed. Their last replies arrive after the request.
+#[test]
+fn a_late_reply_does_not_promote_a_server_that_is_down() {
+    for learners in [&[4, 5][..], &[]] {
+        let mut cluster = led(3, usual);
+        cluster.check(1, members(&[1, 2, 3], &[4, 5]), CHANGED);
+        cluster.ask(1, members(&[1, 2, 3], learners));
+        cluster.fire(1, Timer::Heartbeat);
+        cluster.deliver_if(|it| it.from.0 < 4);
+        let late = std::mem::take(&mut cluster.network);
+        [4, 5].into_iter().for_each(|id| cluster.crash(id));
+        let change = cluster.ask(1, members(&[1, 4, 5], &[]));
+        late.into_iter().for_each(|reply| cluster.0.hand(reply.from.0, 1, reply.message));
+        cluster.deliver();
+        cluster.fire(1, Timer::CatchUp);
+        cluster.check_told(change, &[denied(Denial::NotCaughtUp(n(4)))]);
+    }
+}
+
+/// The entry that the learner had to store has members, and only one such entry may be uncommitted.
+#[test]
+fn a_change_waits_for_the_entry_of_a_promotion_that_was_denied() {
+    let mut cluster = led(3, usual);
+    cluster.check(1, members(&[1, 2, 3], &[4]), CHANGED);
+    cluster.ask(1, members(&[1, 2, 3, 4], &[]));
+    cluster.fire(1, Timer::CatchUp);
+    cluster.check(1, members(&[1, 2, 3, 4], &[]), denied(Denial::ChangeUnderWay));
+    cluster.check(1, members(&[1, 2, 3, 4], &[]), CHANGED);
+}
+
+/// n3 knows that C_old,new is committed, so it appends two entries in the step in which it wins by false votes.
+#[test]
+#[should_panic(expected = "n3 was elected in term 2 without entry 3, which a quorum stored in term 1")]
+fn the_watch_checks_a_new_leader_that_appends_c_new_at_once() {
+    let mut cluster = led(4, usual);
+    cluster.ask(1, members(&[1, 2, 3], &[]));
+    cluster.deliver_until(|it| it.terms(1).len() == 3);
+    cluster.deliver_link(1, 2);
+    cluster.hand(1, 3, 1, Body::Heartbeat { committed: last(1, 2), round: 0 });
+    cluster.hand(1, 3, 1, Body::TimeoutNow);
+    for voter in [2, 4] {
+        cluster.hand(voter, 3, 2, Body::RequestVoteReply { granted: true });
+    }
+}
+
 #[test]
 fn a_learner_that_answers_becomes_a_voter_without_waiting_for_a_timer() {
     for mut cluster in [led(3, usual), led(3, |it| it.send_early = false)] {

@@ -153,7 +153,7 @@ fn a_leader_whose_disk_hangs_hands_over_to_a_quorum_that_it_cannot_reach() {
         cluster.deliver_if(|it| !matches!((it.from.0, it.to.0), (1, 3) | (3, 1)));
         cluster.network.clear();
     };
-    for _ in 0..3 {
+    for _ in 0..32 {
         cluster.fire(1, Timer::Heartbeat);
         deliver(&mut cluster);
         cluster.fire(1, Timer::CheckQuorum);
@@ -169,8 +169,47 @@ fn a_leader_stays_if_every_quorum_needs_its_disk() {
     let mut cluster = led(2, usual);
     cluster.slow_disk(1);
     cluster.ask(1, put(0, 1));
+    check_quorum(&mut cluster, 40);
+    assert_eq!(cluster.leader(), Some(1));
+}
+
+/// Each sync takes twice the longest election timeout, which is that of eight checks.
+#[test]
+fn a_slow_leader_stays_if_the_third_server_is_down() {
+    let mut cluster = led(3, usual);
+    cluster.crash(3);
+    cluster.slow_disk(1);
+    for number in 0..3 {
+        cluster.ask(1, put(0, number));
+        check_quorum(&mut cluster, 16);
+        cluster.sync(1);
+    }
+    assert_eq!(cluster.leader(), Some(1));
+}
+
+#[test]
+fn a_leader_stays_if_all_disks_are_slow_and_one_syncs_first() {
+    let mut cluster = led(3, usual);
+    (1..=3).for_each(|id| cluster.slow_disk(id));
+    cluster.ask(1, put(0, 1));
+    check_quorum(&mut cluster, 10);
+    cluster.sync(2);
     check_quorum(&mut cluster, 10);
     assert_eq!(cluster.leader(), Some(1));
+}
+
+/// Reads do not show that a disk hangs: `docs/raft.md` states this limit.
+#[test]
+fn a_leader_whose_disk_hangs_on_a_snapshot_hands_over_after_the_next_write() {
+    let mut cluster = led(3, small_snapshots);
+    while !cluster.is_armed(1, Timer::Snapshot) {
+        cluster.write(1, 7);
+    }
+    cluster.slow_disk(1);
+    cluster.fire(1, Timer::Snapshot);
+    cluster.ask(1, put(0, 1));
+    check_quorum(&mut cluster, 3);
+    assert_eq!(cluster.count(1, "disk_hangs"), 1);
 }
 
 #[test]
