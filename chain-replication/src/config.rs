@@ -25,9 +25,9 @@ pub struct Config {
     pub resend_interval: Duration,
     /// The most entries that one message carries.
     pub max_entries_per_update: usize,
-    /// Whether a server that lost its disk may come back as a new one. If so, a server with an empty disk takes no part
-    /// until the master has welcomed it: it says [`Body::Hello`](crate::Body::Hello) first, also when it boots for the
-    /// very first time.
+    /// Whether a server's first disk, too, takes no part until the master has welcomed it
+    /// ([`Body::Hello`](crate::Body::Hello)). A replaced disk ([`Effects::disk`](synod_protocol::Effects::disk)) always
+    /// waits for that, and then joins as a new server. The setting may be turned on for a cluster that ran without it.
     pub rejoins: bool,
 }
 

@@ -34,6 +34,10 @@
 //! 3. The network may also repeat the message that named the old disk. That message carries what the server's clock read
 //!    at boot, but two lives may read the same, and on a real node all do. So the server takes no name below the number
 //!    of its disk, which the harness tells it ([`Effects::disk`]).
+//! 4. Without [`Config::rejoins`] a first disk takes part without a name, and only later disks ask for one. So a master
+//!    that knows no disk of a server, and hears a name above 1, must assume that a disk was lost.
+//!
+//! A master whose own disk was replaced cannot know the latest epoch. It decides, confirms and welcomes nothing.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -187,6 +191,9 @@ pub struct Detector {
 /// no configuration, and its reads would never be confirmed.
 const DEAF: u32 = 5;
 
+/// The name of a server's first disk.
+const FIRST_DISK: Time = Time(1);
+
 /// The number of looks that a server may take to join while others wait. It doubles each time that the server did not
 /// get in. Then it is another server's turn, since this one may be cut off from the tail, which the master cannot see.
 const LOOKS_TO_JOIN: u32 = 8;
@@ -262,6 +269,12 @@ pub trait Master<S: StateMachine> {
 
     fn tell(&mut self, server: NodeId, message: ChainMessage<S>, out: &mut Self::Out);
 
+    /// Whether it is certain that no disk has taken part without a name, because the cluster has always run with
+    /// [`Config::rejoins`]. A server that was never welcomed has then lost nothing, however many disks it had.
+    fn names_every_disk(&self) -> bool {
+        false
+    }
+
     /// A server lives, but may be deaf. One that missed a configuration gets it, and so does one that heard nothing
     /// for a while: if it can hear, its next heartbeat says so. Only a master that decides answers, since a server
     /// must be able to hear that one.
@@ -293,7 +306,10 @@ pub trait Master<S: StateMachine> {
     /// Names grow. An earlier one is that of a lost disk, whose hello is late.
     fn on_hello(&mut self, from: NodeId, disk: Time, out: &mut Self::Out) {
         let of = self.decided().disks.get(&from).copied();
-        if of < Some(disk) {
+        if of.is_none() && disk > FIRST_DISK && !self.names_every_disk() {
+            // The first disk may have taken part without a name. It gets one now, so that the next hello reports its loss.
+            self.decide(Change::Name { server: from, disk: FIRST_DISK, of }, out);
+        } else if of < Some(disk) {
             self.decide(Change::Name { server: from, disk, of }, out);
         }
         let Configurations { current, disks, .. } = self.decided();
@@ -362,14 +378,21 @@ impl<S: StateMachine> Master<S> for Chain<S> {
     fn tell(&mut self, server: NodeId, message: ChainMessage<S>, out: &mut Effects<Self>) {
         out.send(server, message);
     }
+
+    /// The disk does not say with which settings an earlier life ran.
+    fn names_every_disk(&self) -> bool {
+        self.config.rejoins && self.persistent.life == 1
+    }
 }
 
 impl<S: StateMachine> Chain<S> {
     /// The first change that a new master decides: the first configuration, as all nodes have it in their [`Config`].
+    /// A master with a replaced disk does not begin again: it would confirm epochs that are over, and decide them anew.
     pub(crate) fn begin(&self) -> Option<Change> {
         let Config { servers, least, .. } = &self.config;
         let begin = Change::Begin { servers: servers.clone(), least: *least };
-        let is_first = self.is_master() && self.persistent.configurations.after(&begin).is_some();
+        let is_new_master = self.is_master() && self.disks_replaced == 0;
+        let is_first = is_new_master && self.persistent.configurations.after(&begin).is_some();
         is_first.then_some(begin)
     }
 

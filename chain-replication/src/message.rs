@@ -23,10 +23,12 @@ pub enum Body<S: StateMachine> {
     /// Up the chain: the tail has everything up to `acked`, and the sender everything up to `has`.
     ///
     /// It counts only in its epoch, in which a place of the history holds one update, and it waits for the sender's records.
-    /// A server that lost its disk gets a place in the chain again only in a later epoch, provided that
-    /// [`Config::rejoins`](crate::Config::rejoins) is set. Without that setting the chain does not survive a lost disk.
+    /// A server that lost its disk gets a place in the chain again only in a later epoch.
     Ack { acked: Index, has: Index },
     /// All that the tail has, for a server that joins: the state after `index`, and what follows it.
+    ///
+    /// It counts only in its epoch, in which the tail's history only grows, so a late one that is no longer than the receiver's
+    /// copy is ignored. A server that lost its disk joins again only in a later epoch.
     State { index: Index, image: Arc<Image<S>>, entries: Arc<[Entry<S::Command>]> },
     /// "What is the last version that you committed?" (CRAQ §2.3)
     VersionQuery { round: Round },
@@ -52,7 +54,8 @@ pub enum Body<S: StateMachine> {
     /// leaves. After a lost disk rounds do repeat, but the server then answers reads only in later epochs.
     Confirmed { round: Round },
     /// To the master, by a tail that handed over: the server that joins has everything. It counts only for its epoch, which
-    /// has one tail and one server that joins. A master that hears of a new disk of either ends the epoch.
+    /// has one tail and one server that joins. If either has lost its disk since, it may still count: the new disk takes no
+    /// part until the master has taken its server out of the chain, which it does only if a server with everything is left.
     Joined,
     /// By the master: the latest configuration.
     Configured(Configuration),

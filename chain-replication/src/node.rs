@@ -33,7 +33,7 @@ pub struct Chain<S: StateMachine> {
     unanswered: u32,
     /// What the clock read at boot, if the disk had no name then. An earlier life may have read the same.
     pub(crate) booted_at: Time,
-    /// How many disks this server had before the present one.
+    /// How many disks this node had before the present one.
     pub(crate) disks_replaced: u64,
     /// Guesses which servers live; only at the master.
     pub(crate) detector: Option<Detector>,
@@ -69,7 +69,10 @@ impl<S: StateMachine> Node for Chain<S> {
         config
             .validate()
             .unwrap_or_else(|error| panic!("a chain has a head, a tail, and nobody twice: {error}"));
-        let is_new = config.rejoins && config.servers.contains(&id) && durable.configuration.is_none();
+        // The first configuration is for first disks only: the chain may have answered updates that a later disk lacks.
+        let disks_replaced = out.disk();
+        let needs_welcome = disks_replaced > 0 || (config.rejoins && config.servers.contains(&id));
+        let is_new = needs_welcome && durable.configuration.is_none();
         let configuration = match &durable.configuration {
             Some(configuration) => configuration.clone(),
             None if is_new => Configuration::default(),
@@ -87,7 +90,7 @@ impl<S: StateMachine> Node for Chain<S> {
             reads: WaitingReads::default(),
             unanswered: 0,
             booted_at,
-            disks_replaced: out.disk(),
+            disks_replaced,
             detector: (id == config.master).then(Detector::default),
         };
         out.note(ChainEvent::Booted { life: node.persistent.life.saturating_add(1) });
@@ -229,7 +232,8 @@ impl<S: StateMachine> Chain<S> {
 
     /// Has this server everything that a member of the chain must have? It can lack that only where servers lose their disks.
     pub fn is_whole(&self) -> bool {
-        !self.config.rejoins || !self.is_server() || self.configuration.is_member(self.id)
+        let loses_disks = self.config.rejoins || self.disks_replaced > 0;
+        !loses_disks || !self.is_server() || self.configuration.is_member(self.id)
     }
 
     pub fn is_master(&self) -> bool {

@@ -15,7 +15,7 @@ use crate::{Configuration, Configurations, Entry, Epoch, Index, master::Change};
 pub struct Persistent<S: StateMachine> {
     /// How often the server booted.
     pub life: u64,
-    /// The name that the master gave to this disk, where servers may lose theirs ([`Config::rejoins`](crate::Config::rejoins)).
+    /// The name that the master gave to this disk. A first disk has one only with [`Config::rejoins`](crate::Config::rejoins).
     pub disk: Option<Time>,
     /// The latest configuration that the server heard of; `None` before the first change.
     pub configuration: Option<Configuration>,

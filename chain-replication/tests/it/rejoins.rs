@@ -1,9 +1,11 @@
 //! Servers that lose their disks come back as new ones (§3.5, after a failure that leaves nothing).
-use synod_chain_replication::{Body, ChainMessage, Config, ConfigError, Epoch, RoleName, Timer};
-use synod_kv::Value;
-use synod_protocol::{Message as _, Node as _, Time};
+use std::collections::VecDeque;
 
-use crate::cluster::{Cluster, Envelope, config, done, get, holds, is, n, put};
+use synod_chain_replication::{Body, ChainMessage, Config, ConfigError, Epoch, RoleName, Timer};
+use synod_kv::{Command, Output, Value};
+use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, Message as _, Node as _, Time};
+
+use crate::cluster::{Cluster, Envelope, Server, config, done, get, holds, is, n, put};
 
 fn forgetful(servers: u32) -> Cluster {
     Cluster::with(Config { rejoins: true, ..config(servers) })
@@ -187,4 +189,217 @@ fn who_lost_everything_is_not_welcome() {
 fn a_master_that_is_a_server_cannot_tell_who_lost_its_disk() {
     let config = Config { rejoins: true, ..Config::new([n(1)], n(1)) };
     assert_eq!(config.validate(), Err(ConfigError::MasterForgets));
+}
+
+#[test]
+fn a_replaced_disk_joins_anew_without_the_setting() {
+    for lost in [3, 2, 1] {
+        let mut cluster = Cluster::new(3);
+        assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
+        loses_its_disk(&mut cluster, lost);
+        assert_eq!(cluster.ask(lost, 2, 1, get(7)), [Answer::Elsewhere(None)]);
+        cluster.fire(lost, Timer::Heartbeat);
+        cluster.deliver();
+        assert!(!cluster.decided().1.contains(&lost) && !cluster.node(lost).is_whole());
+        for _ in 0..2 {
+            cluster.reconfigure(&[1, 2, 3]);
+        }
+        assert_eq!(cluster.decided().1.last(), Some(&lost));
+        assert_eq!(cluster.ask(lost, 2, 2, get(7)), [holds(42)]);
+    }
+}
+
+/// The second cluster has one node, which is its own master.
+#[test]
+fn a_lone_server_does_not_answer_from_a_replaced_disk() {
+    for config in [config(1), Config::new([n(1)], n(1))] {
+        let mut cluster = Cluster::with(config);
+        assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
+        loses_its_disk(&mut cluster, 1);
+        for _ in 0..3 {
+            cluster.reconfigure(&[1]);
+        }
+        assert_eq!(cluster.ask(1, 2, 1, get(7)), [Answer::Elsewhere(None)]);
+    }
+}
+
+#[test]
+fn a_lone_server_gets_in_if_its_lost_disk_was_never_welcomed() {
+    let config = Config { rejoins: true, ..config(1) };
+    let mut cluster = Rebooted::default();
+    cluster.boot(1, &config, 1);
+    cluster.boot(2, &config, 0);
+    cluster.settle();
+    assert_eq!(cluster.ask(1, 1, put(7, 42)), [done()]);
+}
+
+#[test]
+fn a_master_with_a_replaced_disk_confirms_nothing() {
+    for rejoins in [false, true] {
+        let mut cluster = Cluster::with(Config { rejoins, ..config(3) });
+        cluster.isolate(3);
+        for _ in 0..2 {
+            cluster.reconfigure(&[1, 2]);
+        }
+        assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
+        cluster.heal();
+        assert!(cluster.node(3).is_tail_of_serving(), "n3 has not heard that it is out");
+        for number in 1..=2 {
+            cluster.crash(4);
+            if number == 1 {
+                cluster.wipe(4);
+            }
+            cluster.restart(4);
+            assert_eq!(cluster.ask(3, 2, number, get(7)), []);
+            for _ in 0..2 {
+                cluster.reconfigure(&[1, 2, 3]);
+            }
+            assert_eq!(cluster.decided(), (0, vec![], None));
+        }
+        assert_eq!(cluster.ask(1, 1, 2, put(7, 43)), [done()], "updates need no master");
+    }
+}
+
+/// The cluster ran without `rejoins`, so its master knows no disk.
+#[test]
+fn a_second_disk_is_not_taken_for_a_first_one() {
+    let mut cluster = Rebooted::after_a_write(3, &[1, 2, 3]);
+    cluster.boot(3, &Config { rejoins: true, ..config(3) }, 1);
+    cluster.deliver();
+    assert_eq!(cluster.ask(3, 1, get(7)), [Answer::Elsewhere(None)]);
+    cluster.settle();
+    assert!(cluster.nodes[2].is_tail_of_serving());
+    assert_eq!(cluster.ask(3, 2, get(7)), [holds(42)]);
+
+    let mut lone = Rebooted::after_a_write(1, &[1]);
+    lone.boot(1, &Config { rejoins: true, ..config(1) }, 1);
+    lone.settle();
+    assert_eq!(lone.ask(1, 1, get(7)), [Answer::Elsewhere(None)]);
+}
+
+/// In the first epoch no server has a configuration on its disk. In the last case two have one, and n3 was taken out.
+#[test]
+fn a_cluster_goes_on_when_the_setting_is_turned_on() {
+    for (servers, alive) in [(1, &[1][..]), (3, &[1, 2, 3]), (3, &[1, 2])] {
+        let mut cluster = Rebooted::after_a_write(servers, alive);
+        cluster.settle();
+        assert!(cluster.nodes.iter().all(Server::is_whole));
+        assert_eq!(cluster.ask(servers, 1, get(7)), [holds(42)]);
+        assert_eq!(cluster.ask(1, 2, put(7, 43)), [done()]);
+    }
+}
+
+/// The tail alone has everything, so its new disk cannot end the epoch until its `Joined` has arrived.
+#[test]
+fn a_late_joined_of_a_lost_disk_still_counts() {
+    let mut cluster = forgetful(2);
+    assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
+    loses_its_disk(&mut cluster, 2);
+    cluster.deliver();
+    cluster.detect(&[1, 2]);
+    cluster.deliver_if(|envelope| envelope.message.kind() != "Joined");
+    let joined = keep(&mut cluster, |_| true);
+    loses_its_disk(&mut cluster, 1);
+    cluster.deliver();
+    assert_eq!(cluster.decided(), (3, vec![1], Some(2)));
+    late(&mut cluster, joined);
+    cluster.fire(1, Timer::Heartbeat);
+    cluster.deliver();
+    assert_eq!(cluster.decided(), (5, vec![2], None));
+    assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(42)]);
+}
+
+#[test]
+fn a_late_state_replaces_nothing() {
+    let mut cluster = forgetful(2);
+    loses_its_disk(&mut cluster, 2);
+    cluster.deliver();
+    cluster.detect(&[1, 2]);
+    cluster.deliver_if(|envelope| envelope.message.kind() != "State");
+    let state = keep(&mut cluster, |_| true);
+    cluster.network.extend(state.clone());
+    cluster.call(1, 1, 1, put(7, 42));
+    cluster.deliver_if(|envelope| envelope.message.kind() != "Joined");
+    cluster.drop_if(|_| true);
+    late(&mut cluster, state.clone());
+    assert_eq!((cluster.node(2).role(), cluster.node(2).last().0), (RoleName::Joining, 1));
+    loses_its_disk(&mut cluster, 2);
+    cluster.deliver();
+    cluster.detect(&[1, 2]);
+    cluster.deliver_if(|envelope| envelope.message.kind() != "State");
+    cluster.drop_if(|_| true);
+    late(&mut cluster, state);
+    assert_eq!((cluster.node(2).role(), cluster.disk(2).copied_in), (RoleName::Joining, Epoch(0)));
+}
+
+/// Nodes that each boot with settings of their own, which those of a [`Cluster`] cannot. The last one is the master.
+#[derive(Default)]
+struct Rebooted {
+    nodes: Vec<Server>,
+    network: VecDeque<Envelope>,
+    answers: Vec<Answer<Output>>,
+}
+
+impl Rebooted {
+    /// A cluster without `rejoins` keeps the servers `alive` and answers a write. Then all its nodes boot with `rejoins`,
+    /// and their first messages are lost.
+    fn after_a_write(servers: u32, alive: &[u32]) -> Rebooted {
+        let mut old = Cluster::new(servers);
+        (1..=servers).filter(|id| !alive.contains(id)).for_each(|id| old.isolate(id));
+        old.reconfigure(alive);
+        assert_eq!(old.ask(1, 1, 1, put(7, 42)), [done()]);
+        let config = Config { rejoins: true, ..config(servers) };
+        let boot = |id| Effects::default().boot(Time::ZERO, n(id), &config, old.disk(id).clone());
+        Rebooted { nodes: old.ids().map(boot).collect(), ..Rebooted::default() }
+    }
+
+    /// Boots a node from an empty disk, after `replaced` others.
+    fn boot(&mut self, id: u32, config: &Config, replaced: u64) {
+        let mut out = Effects::default();
+        out.set_disk(replaced);
+        self.nodes.retain(|node| node.id() != n(id));
+        self.nodes.insert(id as usize - 1, out.boot(Time::ZERO, n(id), config, Default::default()));
+        self.take(id, &out);
+    }
+
+    fn take(&mut self, id: u32, out: &Effects<Server>) {
+        for effect in out.as_slice() {
+            match effect {
+                Effect::Send(to, message) => {
+                    self.network.push_back(Envelope { from: n(id), to: *to, message: message.clone() });
+                }
+                Effect::Reply(_, answer) => self.answers.push(answer.clone()),
+                _ => {}
+            }
+        }
+    }
+
+    fn step(&mut self, id: u32, input: &Input<Server>) {
+        let mut out = Effects::default();
+        out.step(Time::ZERO, &mut self.nodes[id as usize - 1], input);
+        self.take(id, &out);
+    }
+
+    fn deliver(&mut self) {
+        while let Some(Envelope { from, to, message }) = self.network.pop_front() {
+            self.step(to.0, &Input::Message(from, message));
+        }
+    }
+
+    /// Lets enough detection intervals pass for a server to leave the chain and join it again.
+    fn settle(&mut self) {
+        let master = self.nodes.len() as u32;
+        for _ in 0..5 {
+            (1..master).for_each(|id| self.step(id, &Input::Timer(Timer::Heartbeat)));
+            self.deliver();
+            self.step(master, &Input::Timer(Timer::Detect));
+            self.deliver();
+        }
+    }
+
+    fn ask(&mut self, via: u32, number: u64, command: Command) -> Vec<Answer<Output>> {
+        self.step(via, &Input::Request(Caller { client: ClientId(2), number, via: n(via) }, command));
+        self.deliver();
+        std::mem::take(&mut self.answers)
+    }
 }
