@@ -7,8 +7,8 @@ use super::{
     Barriers, Body, Checkpoint, Counts, Entry, Item, Record, Response, Role, Stream, StreamEvent, Timer,
 };
 
-/// The most entries between two aligned barriers while the source reads its log again.
-const PIECE: u64 = 32;
+/// The most entries before the first aligned barrier of an attempt.
+const FIRST_PIECE: u64 = 32;
 
 /// A checkpoint under way. There is one at a time, and only a crash gives it up.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -46,7 +46,7 @@ impl Stream {
     pub(super) fn emit_piece(&mut self, out: &mut Effects<Self>) {
         let length = self.disk.log.len() as u64;
         let last = match self.config.barriers {
-            Barriers::Aligned => length.min(self.emitted + PIECE),
+            Barriers::Aligned => length.min(self.emitted + self.piece()),
             Barriers::Unaligned => length,
         };
         for offset in self.emitted + 1..=last {
@@ -56,6 +56,13 @@ impl Stream {
             self.send(to, Body::Item(Item::new(offset, self.disk.log[place])), out);
             self.emitted = offset;
         }
+    }
+
+    /// The size of a piece doubles with each checkpoint that this attempt has completed. One piece is sent for each checkpoint, so with
+    /// a fixed size a source that is behind would never catch up with clients that append more than that in the time of a checkpoint.
+    fn piece(&self) -> u64 {
+        let completed = self.disk.complete.epoch.saturating_sub(self.disk.attempt.base);
+        FIRST_PIECE << completed.min(32)
     }
 
     /// Whether the log has entries that were not sent in this attempt.

@@ -171,7 +171,41 @@ fn a_new_entry_waits_for_the_backlog() {
     assert_eq!((graph.node(5).state().items, graph.is_armed(1, Timer::Trigger)), (64, false));
     graph.deliver();
     checkpoint(&mut graph);
-    assert_eq!(read(&mut graph), [4, 101, 0, 100]);
+    assert_eq!(read(&mut graph), [3, 101, 0, 100]);
+}
+
+/// Returns how many entries the last complete checkpoint lacks after 120 ticks. In each tick, clients append 12 entries and each message
+/// makes one hop, so more than a first piece is appended in the time of a checkpoint.
+fn lag_under_load(crash_at: Option<u32>) -> u64 {
+    let mut config = Config { skew: Duration::ZERO, ..Config::new((1..=5).map(NodeId)) };
+    config.link.window = 64;
+    let mut graph: Cluster<Stream, ()> = Cluster::with(config, 5, |_| Ok(()));
+    graph.deliver();
+    for tick in 0..120 {
+        for _ in 0..12 {
+            graph.call(1, 1, 1, Request::Append(LEFT));
+        }
+        if crash_at == Some(tick) {
+            graph.crash(4);
+            graph.restart(4);
+        }
+        if graph.is_armed(1, Timer::Trigger) {
+            graph.fire(1, Timer::Trigger);
+        }
+        for it in std::mem::take(&mut graph.network) {
+            graph.hand(it.from.0, it.to.0, it.message);
+        }
+    }
+    graph.disk(1).log.len() as u64 - graph.disk(1).complete.offset
+}
+
+/// A checkpoint takes four ticks, so the last complete one is less than eight ticks old.
+#[test]
+fn a_source_that_is_behind_catches_up_under_load() {
+    for crash_at in [None, Some(18)] {
+        let lag = lag_under_load(crash_at);
+        assert!(lag <= 8 * 12, "{lag} entries are not counted, with a crash at {crash_at:?}");
+    }
 }
 
 /// The sink's counts are right, and would go wrong only after a recovery from this checkpoint.
