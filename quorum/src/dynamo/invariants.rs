@@ -16,7 +16,8 @@ use crate::{CallId, Key};
 pub const NO_WRITE_IS_LOST: &str = "No Write Is Lost";
 /// W disks have each acknowledged write that nothing has replaced, less one for each disk that was lost (§4.5).
 pub const WRITES_HAVE_W_COPIES: &str = "Writes Have W Copies";
-/// Once a census allows a tombstone to be forgotten, no server has a version that it replaced.
+/// Once a census allows a tombstone to be forgotten, no server has a version that it replaced. And a put or a delete replaces each
+/// value that its client had read.
 pub const DELETED_STAYS_DELETED: &str = "Deleted Stays Deleted";
 /// Where [`Config::reads_are_fresh`](super::Config::reads_are_fresh), a get returns each put that was acknowledged before it
 /// began, unless that put is replaced. Its context has each such delete.
@@ -167,6 +168,27 @@ impl Ledger {
             self.replaced.insert(call);
         }
     }
+}
+
+/// Checks [`DELETED_STAYS_DELETED`] for a write whose client had `read` the key, and which replaces what is in `replaced`.
+///
+/// A server may leave a retired name out of the client's context. All versions of that name are buried, so no disk has a value of it.
+pub(super) fn check_write<V: Data>(
+    call: CallId,
+    key: Key,
+    read: &VersionVector,
+    replaced: &VersionVector,
+    held: &[(NodeId, &Versions<V>)],
+) -> Result<(), Violation> {
+    let mut all = held.iter().flat_map(|(server, versions)| versions.dotted().map(move |it| (server, it)));
+    let spared =
+        all.find(|(_, (dot, it))| it.value.is_some() && read.contains(*dot) && !replaced.contains(*dot));
+    spared.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
+        let story = format!(
+            "{server} has the value that {by} put in key {key}, which {call} had read and does not replace"
+        );
+        Err(Violation::new(DELETED_STAYS_DELETED, story))
+    })
 }
 
 fn fresh(get: CallId, missed: Option<&CallId>) -> Result<(), Violation> {

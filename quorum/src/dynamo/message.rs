@@ -73,9 +73,12 @@ pub enum Body<V> {
         home: NodeId,
         versions: Versions<V>,
     },
-    /// Counts for the put with this `call`, in any era. It leaves when a version of that call is durable at the sender, so it holds
-    /// for every try of the call. A coordinator that has lost its disk makes a second version of the call, and may count a copy of
-    /// the first: both have the same value, and replace the same versions. If the sender loses its disk, one of the W copies is gone.
+    /// Counts for the put with this `call`, in any era. It leaves when the versions in the `Put` are durable at the sender, so it
+    /// holds for every try of the call. They lack the call's version if a later write has replaced it, or if the coordinator has
+    /// handed it off before it resumed the call. That does no harm: a hint is dropped only when its homes have it on their disks.
+    ///
+    /// A coordinator that has lost its disk makes a second version of the call, and may count a copy of the first: both have the
+    /// same value, and replace the same versions. If the sender loses its disk, one of the W copies is gone.
     Stored {
         call: CallId,
         key: Key,

@@ -1,9 +1,15 @@
 //! Holds a whole run to the invariants.
 use alloc::{collections::BTreeMap, vec::Vec};
 
-use synod_protocol::{Answer, ClientId, Data, Effect, NodeId, Nodes, Observer, Place, Step, Violation, What};
+use synod_protocol::{
+    Answer, ClientId, Data, Effect, Input, NodeId, Nodes, Observer, Place, Step, Violation, What,
+};
+use synod_vector_clock::VersionVector;
 
-use super::{Body, Context, Dynamo, Record, Request, Response, Sibling, Versions, invariants::Ledger};
+use super::{
+    Body, Context, Dynamo, DynamoEvent, Record, Request, Response, Sibling, Versions,
+    invariants::{Ledger, check_write},
+};
 use crate::{CallId, Key};
 
 /// Watches each step of a run.
@@ -14,6 +20,8 @@ pub struct Watch<V> {
     held: BTreeMap<Key, BTreeMap<NodeId, Versions<V>>>,
     /// The open call of each client: its number, its key, and the puts and the deletes that it should see if it is a get.
     open: BTreeMap<ClientId, (u64, Key, [Vec<CallId>; 2])>,
+    /// What the client had read, for each put for which a server looks for a home. That server may make the version in a later step.
+    postponed: BTreeMap<(NodeId, CallId), VersionVector>,
     write_quorum: usize,
     reads_are_fresh: bool,
     has_lost_disk: bool,
@@ -27,6 +35,7 @@ impl<V> Default for Watch<V> {
             ledger: Ledger::default(),
             held: BTreeMap::new(),
             open: BTreeMap::new(),
+            postponed: BTreeMap::new(),
             write_quorum: 0,
             reads_are_fresh: false,
             has_lost_disk: false,
@@ -41,7 +50,8 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
             (What::Booted { .. }, Place::Node(id)) => {
                 nodes.get(id).map_or(Ok(()), |server| self.booted(server))
             }
-            (What::Handled { effects, .. }, Place::Node(id)) => {
+            (What::Handled { input, effects, .. }, Place::Node(id)) => {
+                self.check_writes(id, input, effects)?;
                 effects.iter().try_for_each(|it| self.did(id, it))
             }
             (What::Wiped | What::Ended { .. }, Place::Node(id)) => {
@@ -80,10 +90,40 @@ impl<V: Data> Watch<V> {
         (self.write_quorum, self.reads_are_fresh) =
             (server.config.write_quorum, server.config.reads_are_fresh());
         self.held.values_mut().for_each(|servers| drop(servers.remove(&server.id)));
+        self.postponed.retain(|(id, _), _| *id != server.id);
         for (key, entry) in &server.disk.entries {
             self.held.entry(*key).or_default().insert(server.id, entry.versions.clone());
         }
         self.check_all()
+    }
+
+    /// Compares each write of a step with the context in its client's request. The event has only the part that the server kept.
+    fn check_writes(
+        &mut self,
+        id: NodeId,
+        input: &Input<Dynamo<V>>,
+        effects: &[Effect<Dynamo<V>>],
+    ) -> Result<(), Violation> {
+        let mut read = match input {
+            Input::Request(_, Request::Put { context: Some(context), .. }) => Some(context.seen.clone()),
+            _ => None,
+        };
+        for effect in effects {
+            match effect {
+                Effect::Event(DynamoEvent::LooksForHome { call }) => {
+                    self.postponed.insert((id, *call), read.take().unwrap_or_default());
+                }
+                // A stand-in closes its search for a home just before it writes.
+                Effect::Event(DynamoEvent::Closed { call, .. }) => read = self.postponed.remove(&(id, *call)),
+                Effect::Event(DynamoEvent::Wrote { call, key, seen, .. }) => {
+                    if let Some(read) = &read {
+                        check_write(*call, *key, read, seen, &self.held(*key))?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
     }
 
     fn did(&mut self, id: NodeId, effect: &Effect<Dynamo<V>>) -> Result<(), Violation> {
@@ -132,8 +172,10 @@ impl<V: Data> Watch<V> {
     }
 
     fn check(&self, key: Key) -> Result<(), Violation> {
-        let held: Vec<_> =
-            self.held.get(&key).into_iter().flatten().map(|(id, versions)| (*id, versions)).collect();
-        self.ledger.check_key(key, &held, self.write_quorum)
+        self.ledger.check_key(key, &self.held(key), self.write_quorum)
+    }
+
+    fn held(&self, key: Key) -> Vec<(NodeId, &Versions<V>)> {
+        self.held.get(&key).into_iter().flatten().map(|(id, versions)| (*id, versions)).collect()
     }
 }

@@ -1,9 +1,11 @@
 //! Dynamo. The sections are those of DeCandia et al. 2007.
-use synod_protocol::{Answer, Caller, ClientId, Message as _, NodeId, Nodes, by_hand};
+use synod_protocol::{
+    Answer, Caller, ClientId, Effect, Message as _, NodeId, Nodes, Observer, What, by_hand,
+};
 use synod_quorum::CallId;
 use synod_quorum::dynamo::{
-    Config, Context, Dynamo, Refusal, Request, Response, Timer, Watch, Writer,
-    invariants::{Ledger, READS_ARE_FRESH, WRITES_HAVE_W_COPIES, disagreement},
+    Config, Context, Dynamo, DynamoEvent, Refusal, Request, Response, Timer, Watch, Writer,
+    invariants::{DELETED_STAYS_DELETED, Ledger, READS_ARE_FRESH, WRITES_HAVE_W_COPIES, disagreement},
 };
 use synod_vector_clock::VersionVector;
 
@@ -397,4 +399,28 @@ fn the_ledger_sees_a_get_that_misses_an_acknowledged_delete() {
     let due = ledger.due_deletes(0);
     assert_eq!(ledger.check_deletes(get, &due, &store.get(0).1), Ok(()));
     assert!(ledger.check_deletes(get, &due, &before).is_err_and(|it| it.property == READS_ARE_FRESH));
+}
+
+/// A home writes in the step of the request, and a stand-in when it has given up on the homes.
+#[test]
+fn the_watch_sees_a_delete_that_spares_what_its_client_had_read() {
+    for up in [[0, 1], [3, 4]] {
+        let mut store = Store::new(config(5));
+        assert!(store.put(0, Some('a'), None));
+        let (_, context) = store.get(0);
+        store.up(&up);
+        assert!(store.put(up[0], None, Some(context)));
+        let mut watch = Watch::default();
+        let found = store.cluster.steps.into_iter().try_for_each(|mut step| {
+            if let What::Handled { effects, .. } = &mut step.what {
+                for effect in effects.to_mut() {
+                    if let Effect::Event(DynamoEvent::Wrote { seen, .. }) = effect {
+                        *seen = VersionVector::default();
+                    }
+                }
+            }
+            watch.observe(&step, Nodes::new(&[]))
+        });
+        assert_eq!(found.expect_err("the delete replaces nothing").property, DELETED_STAYS_DELETED);
+    }
 }
