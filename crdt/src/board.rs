@@ -74,6 +74,25 @@ impl Board {
     pub fn has_tag(&self, topic: u8, tag: u8) -> bool {
         self.topics.read().get(&topic).is_some_and(|tags| tags.contains(&tag))
     }
+
+    /// Whether joining `one` gives the same board as joining `other`. Of the text and the folders, which grow with each change, it
+    /// copies only what the two mention.
+    pub fn joins_alike(&self, one: &Board, other: &Board) -> bool {
+        let joined = |mut board: Board, part: &Board| {
+            board.join(part);
+            board
+        };
+        let both = joined(one.clone(), other);
+        // What has the same effect on a part of this board has the same effect on all of it.
+        let part = Board {
+            votes: self.votes.clone(),
+            topics: self.topics.clone(),
+            title: self.title.clone(),
+            text: self.text.shared_with(&both.text),
+            folders: self.folders.shared_with(&both.folders),
+        };
+        joined(part.clone(), one) == joined(part, other)
+    }
 }
 
 impl Lattice for Board {

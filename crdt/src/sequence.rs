@@ -252,6 +252,12 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         ))
     }
 
+    /// The elements here that `other` has, too.
+    pub(crate) fn shared_with(&self, other: &Self) -> Self {
+        let ours = other.elements.keys().filter_map(|id| Some((*id, self.elements.get(id)?.clone())));
+        Self::from(Vec::from_iter(ours))
+    }
+
     fn past_end(&self, index: usize) -> CrdtError {
         CrdtError::PastEnd { index, len: self.len() }
     }

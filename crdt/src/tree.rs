@@ -101,6 +101,12 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         Self::from(Vec::from_iter(news.map(|(stamp, logged)| (*stamp, logged.moved.clone()))))
     }
 
+    /// The moves here that `other` has, too.
+    pub(crate) fn shared_with(&self, other: &Self) -> Self {
+        let ours = other.log.keys().filter_map(|stamp| Some((*stamp, self.log.get(stamp)?.moved.clone())));
+        Self::from(Vec::from_iter(ours))
+    }
+
     /// Where the node is, and its label there; `None` for a root, and for a node that was never put anywhere.
     pub fn parent(&self, child: &N) -> Option<(&N, &L)> {
         self.places.get(child).map(|(parent, label)| (parent, label))

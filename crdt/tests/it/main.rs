@@ -4,6 +4,7 @@ mod bad_input;
 mod dialogues;
 mod large;
 mod laws;
+mod news;
 mod on_trial;
 mod registers;
 mod replicas;

@@ -104,7 +104,7 @@ impl Judge<CrdtNode> for WholeBoard {
             (
                 Effect::Persist(Record::Joined(joined)),
                 Some(Input::Message(from, CrdtMessage::Interval { part, .. })),
-            ) if joined != part && *joined != news_in(part, at.disk) => {
+            ) if !has_effect_of(joined, part, &at.disk.known.document) => {
                 Err(format!("joins {}, which is not what {from} sent", shown(joined)))
             }
             (Effect::Reply(caller, Answer::Done(Response::Reading(told))), _) => {
@@ -120,8 +120,9 @@ impl Judge<CrdtNode> for WholeBoard {
     }
 }
 
-fn news_in(part: &Known<Board>, disk: &Persistent<Board>) -> Known<Board> {
-    Known { updates: part.updates.clone(), document: disk.known.document.news_in(&part.document) }
+/// A replica records only the news in a part. They are judged by their effect, because the code that finds them is under test.
+fn has_effect_of(record: &Known<Board>, part: &Known<Board>, board: &Board) -> bool {
+    record.updates == part.updates && board.joins_alike(&record.document, &part.document)
 }
 
 /// A message as the spec has it in `msgs`. There is none with operations in it.

@@ -58,7 +58,7 @@ algorithms! {
     three_phase: Commit<ThreePhase>, 3, [LATER, VALUES, COMMIT];
     paxos_commit: Commit<PaxosCommit>, 3, [LATER, VALUES, COMMIT];
     broadcast: Broadcast, 3, [VALUES];
-    crdt: Crdt, 3, [&[] as &[Edit]];
+    crdt: Crdt, 3, [BOARD];
     mapreduce: MapReduce, 3, [LATER];
 }
 
@@ -178,6 +178,18 @@ const COMMIT: &[Edit] = &[
         });
     }),
 ];
+
+/// The spec knows only the tags of a board.
+const BOARD: &[Edit] = &[("a replica does not store the letters and moves that it is sent", |run| {
+    each_effect(run, &mut |input, effect| {
+        if is(input, "Message")
+            && let Some(board) = effect.pointer_mut("/Persist/Joined/document")
+        {
+            board["text"] = json!([]);
+            board["folders"] = json!([]);
+        }
+    });
+})];
 
 /// Records the steps of a run, as a trace file has them.
 struct Recorder(Vec<Json>);
