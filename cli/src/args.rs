@@ -291,7 +291,7 @@ pub(crate) struct LinArgs {
     pub files: Vec<PathBuf>,
 
     /// What the objects are [default: what the operations say]: register, cas-register, kv, queue, stack, set,
-    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock
+    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd
     #[arg(long, value_name = "MODEL")]
     pub model: Option<DataType>,
 

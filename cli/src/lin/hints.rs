@@ -1,8 +1,6 @@
 //! Says what may be wrong with the reading or the recording of a history, where that may be the only reason for a violation.
 mod counter;
 
-use std::collections::BTreeSet;
-
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, Violation, check,
 };
@@ -28,22 +26,7 @@ pub(super) fn of(
 ) -> Option<String> {
     match history.data_type() {
         DataType::Register | DataType::CasRegister | DataType::KeyValue if !has_initial => {
-            let mut unwritten = unwritten(history, violation);
-            // Some formats name the initial value themselves, and then a flag with the same value would not help.
-            unwritten.retain(|value| history.initial() != Some(value));
-            let Some(start) = unwritten.iter().find(|value| is_usual_start(value)) else {
-                // The value itself may be long, and is in the explanation.
-                let is_unexplained = !unwritten.is_empty() && violation.mistake.is_none();
-                return is_unexplained.then(|| {
-                    "; nobody wrote that value: does the history begin in the middle, or is a client's file missing?".to_owned()
-                });
-            };
-            let shown = match start {
-                Value::Text(text) if text.is_empty() => "''".to_owned(),
-                Value::Text(text) => text.to_string(),
-                Value::Number(number) => number.to_string(),
-            };
-            Some(format!("; nobody wrote {start}: if that is what was there at first, say --initial {shown}"))
+            start(history, violation, options)
         }
         DataType::Lock => other_lock(history, violation, options),
         // This tries about ten readings of the numbers.
@@ -56,6 +39,46 @@ pub(super) fn of(
         }
         _ => None,
     }
+}
+
+/// Names a start of a register that explains the blamed answer, or asks whether writes are missing.
+fn start(history: &History, violation: &Violation, options: &Options) -> Option<String> {
+    let blamed = history.operation(violation.stuck);
+    let found = match (blamed.op, blamed.returned?.output) {
+        (Op::Read | Op::Get | Op::GetAndSet(_), Output::Value(value))
+        | (Op::Cas { from: value, .. }, Output::Bool(true)) => value,
+        _ => return None,
+    };
+    // Some formats name the initial value themselves, and then a flag with the same value would not help.
+    if history.initial() == Some(&found) {
+        return None;
+    }
+    let may_write = |operation: Operation| match operation.op {
+        Op::Write(written) | Op::Put(written) | Op::GetAndSet(written) | Op::Cas { to: written, .. } => {
+            written == found
+        }
+        Op::Append(part) => found.characters().contains(&part.characters()),
+        Op::Inc(_) | Op::FetchAdd(_) => true,
+        _ => false,
+    };
+    // The mistake names the writes that failed.
+    let is_unwritten =
+        violation.mistake.is_none() && !history.operations().filter(|it| it.key == blamed.key).any(may_write);
+    let other = HistoryBuilder::default().data_type(history.data_type()).initial(found.clone());
+    if is_usual_start(&found) && explains_blamed(history, violation, other, options).unwrap_or(is_unwritten) {
+        let shown = Some(found.characters()).filter(|text| !text.is_empty()).unwrap_or("''".to_owned());
+        return Some(match is_unwritten {
+            true => {
+                format!("; nobody wrote {found}: if that is what was there at first, say --initial {shown}")
+            }
+            false => format!("; if {found} is what was there at first, say --initial {shown}"),
+        });
+    }
+    // The value itself may be long, and is in the explanation.
+    is_unwritten.then(|| {
+        "; nobody wrote that value: does the history begin in the middle, or is a client's file missing?"
+            .to_owned()
+    })
 }
 
 /// Names a lock with owners, if that explains the blamed answer. The history may still go wrong later.
@@ -136,24 +159,4 @@ fn average_balance(history: &History) -> Option<i64> {
     let (usual, accounts) = *totals.first()?;
     let is_usual = 2 * totals.iter().filter(|(total, _)| *total == usual).count() > totals.len();
     (is_usual && usual.checked_rem(accounts)? == 0).then(|| usual / accounts)
-}
-
-/// The values that the operations of the counterexample read and nobody ever wrote.
-fn unwritten(history: &History, violation: &Violation) -> BTreeSet<Value> {
-    let found = |&number: &usize| {
-        let operation = history.operation(number);
-        match (operation.op, operation.returned?.output) {
-            (Op::Read | Op::Get, Output::Value(value)) => Some(value),
-            (Op::Cas { from, .. }, Output::Bool(true)) => Some(from),
-            _ => None,
-        }
-    };
-    let is_written = |value: &Value| {
-        history.operations().any(|operation| match &operation.op {
-            Op::Write(written) | Op::Put(written) | Op::Append(written) => written == value,
-            Op::Cas { to, .. } => to == value,
-            _ => false,
-        })
-    };
-    violation.counterexample.iter().filter_map(found).filter(|value| !is_written(value)).collect()
 }

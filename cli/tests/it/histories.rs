@@ -10,7 +10,7 @@ use flate2::{Compression, write::GzEncoder};
 use crate::{folder, stderr, stdout, synod};
 
 /// A file of `tests/histories`, with flags after it; the exit code; and what is said.
-const CASES: [(&str, i32, &str); 86] = [
+const CASES: [(&str, i32, &str); 95] = [
     // Banks start with anything, and so they do with what is said.
     ("bank-first-account-has-all.edn", 0, "3 operations on bank"),
     ("bank-first-account-has-all.edn --initial {0,100,1,0}", 0, "✓ linearizable"),
@@ -94,7 +94,21 @@ const CASES: [(&str, i32, &str); 86] = [
     ("nothing-words.csv --initial (nil)", 0, "1 operation on kv"),
     ("number-written-text-read.edn", 0, "2 operations on register"),
     ("cas-key-old-new.edn", 0, "3 operations on cas-register"),
+    // Fields that change the verdict.
+    ("porcupine-refused-put-is-read.json", 1, "only line 2 wrote it, and that failed"),
+    ("porcupine-refused-put.json", 0, "3 operations on versioned-kv"),
+    ("put-answers-old-value.csv", 1, "line 4: client 1: get of 3 → 40"),
+    ("put-answers-timeout.csv", 0, "3 operations on kv"),
+    ("enq-answers-false.csv", 2, "line 3: `output` of this `enq` is \"false\", which may change the verdict"),
+    ("etcd-operations.json", 0, "2 operations on etcd"),
+    (
+        "starts-with-0-written-later.txt",
+        1,
+        "only lines 3, 7 and 9 wrote it, and each of them failed or was called later; if 0 is what was there at first, say --initial 0",
+    ),
+    ("starts-with-0-written-later.txt --initial 0", 0, ""),
     // How they are written.
+    ("error-of-several-lines.txt", 0, "3 operations on cas-register"),
     ("csv-with-index.csv", 0, "2 operations on kv"),
     ("csv-with-trailing-comma.csv", 0, "2 operations on kv"),
     ("events-with-client.json", 0, "1 operation on register"),

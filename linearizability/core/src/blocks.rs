@@ -62,7 +62,7 @@ pub(crate) enum Begun<'a> {
 /// Begins to judge an object; `None` if blocks do not help with it.
 pub(crate) fn begin<'a>(history: &'a History, object: &'a Object, plain: Plain<'a>) -> Option<Begun<'a>> {
     let operations = Operations::of(history, object);
-    if has_few_values(operations) {
+    if has_few_values(operations) || operations.has_get_and_set() {
         return None;
     }
     match Blocks::new(operations, true) {

@@ -36,7 +36,7 @@ pub(crate) fn explain(
     options: &Options,
 ) -> Violation {
     let stuck = wrong.unwrap_or(refutation.stuck);
-    if refutation.core.len() > FEW
+    if (refutation.core.len() > FEW || history.data_type() == DataType::EtcdStore)
         && let Some(Narrowed { core, remark }) =
             narrow::narrow(history, object, stuck, refutation.core.len(), options)
     {
@@ -66,7 +66,7 @@ pub(crate) fn explain(
     let counterexample = cut.kept.iter().map(|&local| number(local)).collect::<Vec<_>>();
     let what = format!("line {}: {}", history.line(stuck), history.shown(stuck));
     let reason = match (&counterexample[..], cut.since) {
-        ([_], _) => format!("{what} is possible in no order: nothing that was ever called explains it"),
+        ([_], _) => format!("{what} is possible in no order: nothing that was called by then explains it"),
         (others, _) if states.is_empty() => {
             format!("{what} fits nowhere, whatever the order of these {} operations", others.len())
         }

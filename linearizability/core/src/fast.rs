@@ -22,6 +22,7 @@ mod tests;
 
 use crate::{
     DataType, History,
+    function::Function,
     history::Packed,
     objects::Object,
     search::window::{Event, Interval, events_of},
@@ -55,6 +56,11 @@ impl<'a> Operations<'a> {
         self.numbers.len()
     }
 
+    /// Whether some write answers with the old value, which only the general search understands.
+    pub(crate) fn has_get_and_set(self) -> bool {
+        self.iter().any(|(_, operation)| operation.class.function == Function::GetAndSet)
+    }
+
     pub(crate) fn get(self, local: u32) -> &'a Packed {
         &self.packed[self.numbers[local as usize] as usize]
     }
@@ -78,6 +84,7 @@ impl<'a> Operations<'a> {
 pub(crate) fn judge(history: &History, object: &Object) -> Shortcut {
     let operations = Operations::of(history, object);
     match history.data_type() {
+        data_type if data_type.is_register() && operations.has_get_and_set() => Shortcut::DoesNotApply,
         DataType::Register | DataType::CasRegister | DataType::KeyValue => {
             let finding = match register::judge(operations) {
                 Shortcut::DoesNotApply if history.data_type() == DataType::KeyValue => {

@@ -208,6 +208,8 @@ fn random_op(
             let owner = Value::Number(random.below(3) as i64);
             if kind < 3 { Op::Acquire { owner } } else { Op::Release { owner } }
         }
-        (other, _) => unreachable!("each data type has operations, but {other} has none"),
+        (other, _) => {
+            unreachable!("histories are generated of `DataType::ALL`, and {other} is not among them")
+        }
     }
 }

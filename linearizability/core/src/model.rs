@@ -6,6 +6,7 @@ mod any;
 mod bank;
 mod chain;
 mod counter;
+mod etcd;
 mod kv;
 mod lock;
 mod log;
@@ -13,6 +14,7 @@ mod priority_queue;
 mod queue;
 mod set;
 mod stack;
+mod versioned;
 
 pub use accounts::Accounts;
 pub(crate) use any::{AnyObject, AnyState};

@@ -1,5 +1,6 @@
 //! What a shortcut or a search knows of an object without a linearization, before that is explained.
 use crate::{
+    DataType,
     fast::Operations,
     function::Function,
     hash::FastSet,
@@ -27,6 +28,10 @@ impl Refutation {
 /// The operations that were called before `stuck` returned. One that returned later may have seen later operations, which are missing
 /// here. So it is left out if it changes nothing, or if it found a value that nobody had put there by then.
 pub(crate) fn called_by(operations: Operations<'_>, stuck: u32) -> Vec<u32> {
+    // The model of etcd relies on all answers, also on later ones.
+    if operations.history.data_type() == DataType::EtcdStore {
+        return (0..operations.len() as u32).collect();
+    }
     let end = operations.get(stuck).returned;
     let called = operations.iter().take_while(|(_, operation)| operation.call <= end);
     let mut put = FastSet::from_iter([operations.history.initial_symbol()]);
@@ -36,13 +41,15 @@ pub(crate) fn called_by(operations: Operations<'_>, stuck: u32) -> Vec<u32> {
             function if function == Function::Append || function.counts() => {
                 return called.map(|(local, _)| local).collect();
             }
-            Function::Cas => put.insert(class.arguments[1]),
+            Function::Cas | Function::CasIfVersion => put.insert(class.arguments[1]),
             _ => put.insert(class.arguments[0]),
         };
     }
     let found = |class: &Class| match (class.function, class.answer) {
         (Function::Cas, _) => Some(class.arguments[0]),
-        (Function::Deq | Function::Pop | Function::DeleteMin, Answer::Value(taken)) => Some(taken),
+        (Function::Deq | Function::Pop | Function::DeleteMin | Function::GetAndSet, Answer::Value(taken)) => {
+            Some(taken)
+        }
         _ => None,
     };
     let may_matter = |(_, operation): &(u32, &Packed)| {

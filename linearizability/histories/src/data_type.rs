@@ -32,10 +32,14 @@ pub enum DataType {
     ReentrantLock,
     /// A lock that comes with a greater number each time: `model::FencedLock`.
     FencedLock,
+    /// Keys whose version counts their writes: `get-versioned`, `put-if-version`, `cas-if-version`, and plain reads and writes.
+    VersionedKeyValue,
+    /// All keys of etcd as one object, with its revisions, ranges, transactions, leases and compaction.
+    EtcdStore,
 }
 
 impl DataType {
-    /// All of them; where a history fits several, the first one is the narrowest.
+    /// The general ones, of which random histories can be generated; where a history fits several, the first one is the narrowest.
     pub const ALL: [DataType; 13] = [
         DataType::Register,
         DataType::CasRegister,
@@ -51,6 +55,13 @@ impl DataType {
         DataType::ReentrantLock,
         DataType::FencedLock,
     ];
+
+    /// Those of particular stores. They stand apart because the length of `ALL` is a part of its type.
+    pub(crate) const OF_STORES: [DataType; 2] = [DataType::VersionedKeyValue, DataType::EtcdStore];
+
+    fn each() -> impl Iterator<Item = DataType> {
+        Self::ALL.into_iter().chain(Self::OF_STORES)
+    }
 
     /// Its name on a command line.
     pub fn name(self) -> &'static str {
@@ -68,6 +79,8 @@ impl DataType {
             DataType::Lock => "lock",
             DataType::ReentrantLock => "reentrant-lock",
             DataType::FencedLock => "fenced-lock",
+            DataType::VersionedKeyValue => "versioned-kv",
+            DataType::EtcdStore => "etcd",
         }
     }
 
@@ -79,7 +92,7 @@ impl DataType {
 
     /// All names, for a message.
     pub(crate) fn names() -> String {
-        Self::ALL.map(Self::name).join(", ")
+        Self::each().map(Self::name).collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -100,7 +113,7 @@ impl FromStr for DataType {
     type Err = UnknownDataType;
 
     fn from_str(name: &str) -> Result<Self, UnknownDataType> {
-        let known = Self::ALL.into_iter().find(|data_type| data_type.name() == name);
+        let known = Self::each().find(|data_type| data_type.name() == name);
         known.ok_or_else(|| UnknownDataType { name: name.to_owned() })
     }
 }
@@ -110,7 +123,7 @@ impl FromStr for DataType {
 pub struct DataTypes(u16);
 
 impl DataTypes {
-    pub const ALL: DataTypes = DataTypes((1 << DataType::ALL.len()) - 1);
+    pub const ALL: DataTypes = DataTypes((1 << (DataType::ALL.len() + DataType::OF_STORES.len())) - 1);
 
     pub fn of(types: &[DataType]) -> Self {
         DataTypes(types.iter().fold(0, |set, data_type| set | 1 << *data_type as u16))
@@ -128,6 +141,7 @@ impl DataTypes {
         self.0 == 0
     }
 
+    /// Those of [`DataType::ALL`] that it has.
     pub fn iter(self) -> impl Iterator<Item = DataType> {
         DataType::ALL.into_iter().filter(move |data_type| self.contains(*data_type))
     }

@@ -278,6 +278,17 @@ impl HistoryError {
         Self::NoOperation { line, reason }
     }
 
+    /// A field that may change the verdict, and that is not judged.
+    pub(crate) fn unjudged(line: usize, field: &str, found: impl std::fmt::Display, function: &str) -> Self {
+        let remedy = crate::format::fields::remedy(field);
+        let (field, found, function) = (brief(field), brief(found), brief(function));
+        let reason = format!(
+            "`{field}` of this `{function}` is {found}, which may change the verdict and is not understood; {remedy}; if it \
+             makes no difference, remove it"
+        );
+        Self::NoOperation { line, reason }
+    }
+
     /// An error about the client that the file calls so.
     pub(crate) fn of_client(name: String, error: impl FnOnce(u64) -> Self) -> Self {
         match name.parse() {

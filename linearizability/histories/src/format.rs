@@ -6,8 +6,10 @@ mod csv;
 mod date;
 mod doubts;
 pub(crate) mod edn;
+mod etcd;
 mod event_rows;
 pub(crate) mod events;
+pub(crate) mod fields;
 mod http;
 mod jepsen;
 pub(crate) mod json;
@@ -39,7 +41,7 @@ pub enum Format {
     /// operation took place and found something else.
     Etcd,
     /// The logs of a key–value store that come with Porcupine: EDN maps with `:key`, where an absent key reads as
-    /// the empty string, or as nil. Also Porcupine's own `Operation`s as JSON.
+    /// the empty string, or as nil. Also Porcupine's own `Operation`s as JSON, such as the `operations.json` of etcd.
     PorcupineKv,
 }
 
@@ -187,6 +189,7 @@ impl History {
         match options.format.unwrap_or_else(|| Format::of(text)) {
             Format::Jsonl if table::is_recognised(text) => table::read(builder, text),
             Format::Jsonl => jsonl::read_text(builder, text),
+            Format::PorcupineKv | Format::Etcd if etcd::is_recognised(text) => etcd::read(builder, text),
             Format::PorcupineKv if porcupine::is_recognised(text) => porcupine::read(builder, text),
             format => match event_rows::of(text)? {
                 Some(events) => jepsen::read(builder, &events, format),

@@ -31,6 +31,12 @@ pub enum Function {
     Transfer,
     Acquire,
     Release,
+    GetAndSet,
+    GetVersioned,
+    PutIfVersion,
+    CasIfVersion,
+    /// No file names it, so it is not in `ALL`: only the reader of etcd's files makes its requests.
+    Etcd,
 }
 
 use Function::*;
@@ -44,7 +50,7 @@ fn is_same(one: &str, other: &str) -> bool {
 }
 
 /// What files call operations besides their names here. Only names with one meaning belong here: `insert` and `update` have several.
-const SYNONYMS: [(&str, Function); 29] = [
+const SYNONYMS: [(&str, Function); 32] = [
     // Stores have it with a key, registers without; a write may have either.
     ("set", Write),
     ("del", Delete),
@@ -53,6 +59,9 @@ const SYNONYMS: [(&str, Function); 29] = [
     ("compare-and-exchange", Cas),
     ("compare-exchange", Cas),
     ("check-and-set", Cas),
+    ("getset", GetAndSet),
+    ("get-and-put", GetAndSet),
+    ("exchange", GetAndSet),
     ("enqueue", Enq),
     ("dequeue", Deq),
     // A drain dequeues until nothing is left.
@@ -102,13 +111,17 @@ enum Answers {
     Fence,
     /// What the counter was afterwards, or before, or nothing.
     Sum,
+    /// A value and its version, or nothing.
+    Versioned,
+    /// Whether it was done, or the version that was there instead, or nothing.
+    DoneOrVersion,
 }
 
 impl Function {
     #[rustfmt::skip]
-    pub const ALL: [Function; 22] = [
+    pub const ALL: [Function; 26] = [
         Read, Write, Cas, Get, Put, Append, Delete, Enq, Deq, Push, Pop, Add, Remove, Contains, Insert, DeleteMin,
-        Inc, Dec, FetchAdd, Transfer, Acquire, Release,
+        Inc, Dec, FetchAdd, Transfer, Acquire, Release, GetAndSet, GetVersioned, PutIfVersion, CasIfVersion,
     ];
 
     pub fn name(self) -> &'static str {
@@ -135,6 +148,11 @@ impl Function {
             Transfer => "transfer",
             Acquire => "acquire",
             Release => "release",
+            GetAndSet => "get-and-set",
+            GetVersioned => "get-versioned",
+            PutIfVersion => "put-if-version",
+            CasIfVersion => "cas-if-version",
+            Etcd => "etcd",
         }
     }
 
@@ -149,14 +167,16 @@ impl Function {
     /// The names and kinds of its arguments, in the order of [`Op::arguments`].
     pub fn arguments(self) -> &'static [(&'static str, Kind)] {
         match self {
-            Read | Get | Delete | Deq | Pop | DeleteMin => &[],
-            Write | Put | Append | Enq | Push | Add | Remove | Contains | Insert => {
+            Read | Get | Delete | Deq | Pop | DeleteMin | GetVersioned => &[],
+            Write | Put | Append | Enq | Push | Add | Remove | Contains | Insert | GetAndSet | Etcd => {
                 &[("value", Kind::Scalar)]
             }
             Cas => &[("from", Kind::Scalar), ("to", Kind::Scalar)],
             Inc | Dec | FetchAdd => &[("amount", Kind::Number)],
             Transfer => &[("from", Kind::Natural), ("to", Kind::Natural), ("amount", Kind::Natural)],
             Acquire | Release => &[("owner", Kind::Scalar)],
+            PutIfVersion => &[("value", Kind::Scalar), ("version", Kind::Number)],
+            CasIfVersion => &[("from", Kind::Scalar), ("to", Kind::Scalar), ("version", Kind::Number)],
         }
     }
 
@@ -168,12 +188,17 @@ impl Function {
     /// Never changes anything, whatever it answers.
     #[inline]
     pub fn is_read(self) -> bool {
-        matches!(self, Read | Get | Contains)
+        matches!(self, Read | Get | Contains | GetVersioned)
     }
 
     /// Whether it answers with what was there: a value, or all of them.
     pub fn finds_values(self) -> bool {
-        matches!(self, Read | Get | Deq | Pop | DeleteMin)
+        matches!(self, Read | Get | Deq | Pop | DeleteMin | GetAndSet)
+    }
+
+    /// Whether it answers nothing but that it took place.
+    pub(crate) fn is_silent(self) -> bool {
+        matches!(self.answers(), Answers::Nothing)
     }
 
     /// Whether it adds to a number, by 1 unless an amount is given.
@@ -184,11 +209,13 @@ impl Function {
 
     fn answers(self) -> Answers {
         match self {
-            Read => Answers::Object,
-            Get | Deq | Pop | DeleteMin => Answers::Value,
+            Read | Etcd => Answers::Object,
+            Get | Deq | Pop | DeleteMin | GetAndSet => Answers::Value,
             Write | Put | Append | Delete | Enq | Push | Insert => Answers::Nothing,
             Inc | Dec | FetchAdd => Answers::Sum,
-            Cas | Contains | Release => Answers::Bool,
+            Cas | Contains | Release | CasIfVersion => Answers::Bool,
+            GetVersioned => Answers::Versioned,
+            PutIfVersion => Answers::DoneOrVersion,
             Add => Answers::DoneOrSum,
             Remove | Transfer => Answers::Done,
             Acquire => Answers::Fence,
@@ -207,6 +234,17 @@ impl Function {
             Answers::DoneOrSum => (
                 matches!(output, Output::Null | Output::Bool(_) | Output::Value(Value::Number(_))),
                 "true or false, or of a counter the sum, or null when all that is known is that it took place",
+            ),
+            Answers::Versioned => (
+                match output {
+                    Output::Array(found) => matches!(found[..], [_, Value::Number(_)]),
+                    other => *other == Output::Null,
+                },
+                "the array of the value and its version, or null when there is none",
+            ),
+            Answers::DoneOrVersion => (
+                matches!(output, Output::Null | Output::Bool(_) | Output::Value(Value::Number(_))),
+                "true or false, or the other version that it found, or null when all that is known is that it was tried",
             ),
             Answers::Fence => (
                 matches!(output, Output::Bool(_) | Output::Value(Value::Number(_))),
@@ -237,19 +275,31 @@ impl Function {
         use DataType::*;
         match self {
             Read => match output {
-                None => DataTypes::of(&[Register, CasRegister, KeyValue, Set, Counter, Bank, AppendLog]),
+                None => DataTypes::of(&[
+                    Register,
+                    CasRegister,
+                    KeyValue,
+                    VersionedKeyValue,
+                    Set,
+                    Counter,
+                    Bank,
+                    AppendLog,
+                ]),
                 Some(Output::Value(Value::Number(_))) => {
-                    DataTypes::of(&[Register, CasRegister, KeyValue, Counter])
+                    DataTypes::of(&[Register, CasRegister, KeyValue, VersionedKeyValue, Counter])
                 }
                 Some(Output::Array(values)) if values.iter().all(|v| matches!(v, Value::Number(_))) => {
                     DataTypes::of(&[Set, Bank, AppendLog])
                 }
                 Some(Output::Array(_)) => DataTypes::of(&[Set, AppendLog]),
-                Some(_) => DataTypes::of(&[Register, CasRegister, KeyValue]),
+                Some(_) => DataTypes::of(&[Register, CasRegister, KeyValue, VersionedKeyValue]),
             },
-            Write => DataTypes::of(&[Register, CasRegister, KeyValue]),
-            Cas => DataTypes::of(&[CasRegister, KeyValue]),
-            Get | Put | Delete => DataTypes::of(&[KeyValue]),
+            Write | GetAndSet => DataTypes::of(&[Register, CasRegister, KeyValue, VersionedKeyValue]),
+            Cas => DataTypes::of(&[CasRegister, KeyValue, VersionedKeyValue]),
+            Get | Put => DataTypes::of(&[KeyValue, VersionedKeyValue]),
+            Delete => DataTypes::of(&[KeyValue]),
+            GetVersioned | PutIfVersion | CasIfVersion => DataTypes::of(&[VersionedKeyValue]),
+            Etcd => DataTypes::of(&[EtcdStore]),
             Append => DataTypes::of(&[KeyValue, AppendLog]),
             Enq | Deq => DataTypes::of(&[Queue]),
             Push | Pop => DataTypes::of(&[Stack]),
@@ -303,6 +353,11 @@ impl Op {
             Op::Transfer { .. } => Transfer,
             Op::Acquire { .. } => Acquire,
             Op::Release { .. } => Release,
+            Op::GetAndSet(_) => GetAndSet,
+            Op::GetVersioned => GetVersioned,
+            Op::PutIfVersion { .. } => PutIfVersion,
+            Op::CasIfVersion { .. } => CasIfVersion,
+            Op::Etcd(_) => Etcd,
         }
     }
 
@@ -319,7 +374,9 @@ impl Op {
     #[doc(hidden)]
     pub fn arguments(&self) -> Arguments {
         match self {
-            Op::Read | Op::Get | Op::Delete | Op::Deq | Op::Pop | Op::DeleteMin => [None, None, None],
+            Op::Read | Op::Get | Op::Delete | Op::Deq | Op::Pop | Op::DeleteMin | Op::GetVersioned => {
+                [None, None, None]
+            }
             Op::Write(value)
             | Op::Put(value)
             | Op::Append(value)
@@ -328,9 +385,15 @@ impl Op {
             | Op::Add(value)
             | Op::Remove(value)
             | Op::Contains(value)
+            | Op::GetAndSet(value)
+            | Op::Etcd(value)
             | Op::Insert(value) => [Some(value.clone()), None, None],
             Op::Acquire { owner } | Op::Release { owner } => [Some(owner.clone()), None, None],
             Op::Cas { from, to } => [Some(from.clone()), Some(to.clone()), None],
+            Op::PutIfVersion { value, version } => [Some(value.clone()), Some((*version).into()), None],
+            Op::CasIfVersion { from, to, version } => {
+                [Some(from.clone()), Some(to.clone()), Some((*version).into())]
+            }
             Op::Inc(amount) | Op::FetchAdd(amount) => [Some((*amount).into()), None, None],
             Op::Transfer { from, to, amount } => {
                 [Some((*from).into()), Some((*to).into()), Some((*amount).into())]
@@ -341,10 +404,11 @@ impl Op {
     /// The operation from its function and arguments of the right kinds; `None` if one is missing.
     #[doc(hidden)]
     pub fn new(function: Function, [first, second, third]: Arguments) -> Option<Op> {
-        let natural = |value: Option<Value>| match value? {
-            Value::Number(number) => u32::try_from(number).ok(),
+        let number = |value: Option<Value>| match value? {
+            Value::Number(number) => Some(number),
             Value::Text(_) => None,
         };
+        let natural = |value| u32::try_from(number(value)?).ok();
         Some(match function {
             Read => Op::Read,
             Write => Op::Write(first?),
@@ -362,15 +426,17 @@ impl Op {
             Contains => Op::Contains(first?),
             Insert => Op::Insert(first?),
             DeleteMin => Op::DeleteMin,
-            Inc | Dec | FetchAdd => match (function, first?) {
-                (Dec, Value::Number(amount)) => Op::Inc(amount.wrapping_neg()),
-                (FetchAdd, Value::Number(amount)) => Op::FetchAdd(amount),
-                (_, Value::Number(amount)) => Op::Inc(amount),
-                (_, Value::Text(_)) => return None,
-            },
+            Inc => Op::Inc(number(first)?),
+            Dec => Op::Inc(number(first)?.wrapping_neg()),
+            FetchAdd => Op::FetchAdd(number(first)?),
             Transfer => Op::Transfer { from: natural(first)?, to: natural(second)?, amount: natural(third)? },
             Acquire => Op::Acquire { owner: first? },
             Release => Op::Release { owner: first? },
+            GetAndSet => Op::GetAndSet(first?),
+            GetVersioned => Op::GetVersioned,
+            Etcd => Op::Etcd(first?),
+            PutIfVersion => Op::PutIfVersion { value: first?, version: number(second)? },
+            CasIfVersion => Op::CasIfVersion { from: first?, to: second?, version: number(third)? },
         })
     }
 }

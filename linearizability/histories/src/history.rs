@@ -16,6 +16,7 @@ mod builder;
 mod clock;
 mod stretched;
 mod words;
+mod writes;
 
 pub(crate) use answers::Failed;
 pub use builder::HistoryBuilder;
@@ -47,7 +48,7 @@ pub struct History {
     /// What would have been written, but failed.
     failed: Arc<Vec<Failed>>,
     /// How doubtful answers of the file were understood.
-    remarks: Arc<[String]>,
+    remarks: Arc<Vec<String>>,
 }
 
 /// What objects hold at first, besides `initial`.
@@ -305,10 +306,10 @@ impl History {
 /// The value that an operation with these arguments puts into its object, if it takes place.
 #[inline]
 pub fn put(function: Function, arguments: [Symbol; 3]) -> Option<Symbol> {
-    use Function::{Add, Append, Cas, Enq, Insert, Push, Put, Write};
+    use Function::{Add, Append, Cas, CasIfVersion, Enq, GetAndSet, Insert, Push, Put, PutIfVersion, Write};
     match function {
-        Write | Put | Append | Enq | Push | Insert | Add => Some(arguments[0]),
-        Cas => Some(arguments[1]),
+        Write | Put | Append | Enq | Push | Insert | Add | GetAndSet | PutIfVersion => Some(arguments[0]),
+        Cas | CasIfVersion => Some(arguments[1]),
         _ => None,
     }
 }

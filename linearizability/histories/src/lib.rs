@@ -14,6 +14,8 @@ pub mod history;
 #[doc(hidden)]
 pub mod function;
 #[doc(hidden)]
+pub mod etcd;
+#[doc(hidden)]
 pub mod symbol;
 #[doc(hidden)]
 pub mod hash;

@@ -67,6 +67,29 @@ pub enum Op {
         /// By whom.
         owner: Value,
     },
+    /// Overwrites a register or a key; answers what was there before, null if nothing was.
+    GetAndSet(Value),
+    /// Reads a key that has a version; answers the array of its value and its version, null if it has no value.
+    GetVersioned,
+    /// Overwrites a key if it has this version, as in the labs of MIT 6.5840. It answers whether it did, or the version that it found
+    /// instead, or null if all that is known is that it was tried.
+    PutIfVersion {
+        /// The value that is written.
+        value: Value,
+        /// How often the key must have been written.
+        version: i64,
+    },
+    /// Writes `to` if a key holds `from` and has this version; answers whether it did.
+    CasIfVersion {
+        /// The value that must be there.
+        from: Value,
+        /// The value that replaces it.
+        to: Value,
+        /// How often the key must have been written.
+        version: i64,
+    },
+    /// A request to etcd, in the JSON of its robustness tests. It answers with an array: the revision, and what was found.
+    Etcd(Value),
 }
 
 impl Op {
@@ -84,6 +107,9 @@ impl Op {
 /// As a call: `cas(3, 4)`.
 impl fmt::Display for Op {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Op::Etcd(request) = self {
+            return f.write_str(&request.characters());
+        }
         let arguments = self.arguments().into_iter().flatten().map(|argument| argument.to_string());
         let arguments = arguments.collect::<Vec<_>>();
         match arguments[..] {

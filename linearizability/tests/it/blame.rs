@@ -97,6 +97,24 @@ fn it_is_said_where_a_value_cannot_have_come_from() {
     check(&[("write", "1", "ok", "1"), ("read", "nil", "ok", "42")], None);
     let later = [("read", "nil", "ok", "42"), ("write", "42", "ok", "42")];
     check(&later, Some("only line 3 wrote it, and that was called later"));
+    let early = ("read", "nil", "ok", "42");
+    check(&[failed, failed, early], Some("only lines 1 and 3 wrote it, and each of them failed"));
+    check(
+        &[early, later[1], later[1]],
+        Some("only lines 3 and 5 wrote it, and each of them was called later"),
+    );
+    check(
+        &[failed, early, later[1]],
+        Some("only lines 1 and 5 wrote it, and each of them failed or was called later"),
+    );
+    check(
+        &[failed, failed, failed, failed, failed, early],
+        Some("5 operations wrote it, from line 1 on, and each of them failed"),
+    );
+    check(
+        &[("cas", "[1 42]", "ok", "false"), failed, early],
+        Some("only lines 1 and 3 wrote it, and each of them failed"),
+    );
     let keyword = [("write", ":a", "ok", ":a"), ("read", "nil", "ok", "\"a\"")];
     let both =
         "line 1 wrote the keyword :a, and this is the text \"a\"; if they are one value, write both alike";

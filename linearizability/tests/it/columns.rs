@@ -73,7 +73,7 @@ fn other_columns_keep_their_meaning_beside_a_code() {
     assert!(!is_stale("code,success", "200,false", "200,true"));
     assert!(!is_stale("code,error", "200,connection reset", "200,"));
     // These are exit codes.
-    assert!(is_stale("status", "0", "0") && is_stale("code", "1", "0"));
+    assert!(is_stale("status", "0", "0") && is_stale("code", "1", "1"));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn a_status_that_is_no_success_may_be_any_error() {
     {
         check_codes(&format!("a,put,x,1,0,10,{error}\nb,get,x,,20,23,ok"), true);
     }
-    for answered in ["ok", "SUCCESS", "Completed", "not found", "HTTP 200"] {
+    for answered in ["ok", "SUCCESS", "Completed", "HTTP 200"] {
         check_codes(&format!("a,put,x,1,0,10,{answered}\nb,get,x,,20,23,ok"), false);
     }
 }

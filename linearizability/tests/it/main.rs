@@ -3,6 +3,8 @@ mod blame;
 mod brute_force;
 mod columns;
 mod custom;
+mod etcd;
+mod fields;
 mod html;
 mod jepsen;
 mod known;
@@ -18,9 +20,20 @@ mod text;
 mod ties;
 mod told;
 mod transactions;
+mod versions;
 mod weaker;
 
-use synod_linearizability::{History, Options, Verdict, Violation, check, verify};
+use synod_linearizability::{DataType, History, Op, Options, ReadOptions, Verdict, Violation, check, verify};
+
+/// Reads and judges a text. `expected` is `✓`, `✗`, or a part of the reason why it is refused.
+#[track_caller]
+fn expect(text: &str, expected: &str) {
+    let found = match History::read(text, &ReadOptions::default()) {
+        Ok(history) => if is_linearizable(&history) { "✓" } else { "✗" }.to_owned(),
+        Err(error) => error.to_string(),
+    };
+    assert!(found.contains(expected), "{text}\nfound:    {found}\nexpected: {expected}");
+}
 
 fn is_linearizable(history: &History) -> bool {
     violation(history).is_none()
@@ -38,7 +51,11 @@ fn violation(history: &History) -> Option<Violation> {
             let shown = history.restricted_to(&violation.counterexample);
             let text = || format!("{violation:?}\n{}", history.to_jsonl());
             assert!(violation.counterexample.contains(&violation.stuck), "{}", text());
-            if shown.len() <= 8 {
+            // Brute force knows the general types, from their usual start. The others have oracles in their own tests.
+            let is_general = DataType::ALL.contains(&shown.data_type())
+                && shown.initial().is_none()
+                && !shown.operations().any(|operation| matches!(operation.op, Op::GetAndSet(_)));
+            if shown.len() <= 8 && is_general {
                 assert!(!brute_force::is_linearizable(&shown), "brute force finds an order: {}", text());
             }
             let again = check(&shown, &Options::default());

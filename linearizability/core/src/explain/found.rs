@@ -4,7 +4,7 @@ use crate::{
     fast::bank::WrongTotal,
     function::Function,
     hash::FastSet,
-    history::{Answer, Packed},
+    history::{Answer, Packed, put},
     symbol::Symbol,
 };
 
@@ -19,6 +19,10 @@ pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Opt
     let finder = &history.packed()[number];
     let class = finder.class;
     let (found, is_whole) = match class.answer {
+        _ if class.function == Function::Etcd => return None,
+        Answer::Array(node) if class.function == Function::GetVersioned => {
+            (history.interner().arrays().symbols(node)[..1].to_vec(), false)
+        }
         Answer::Array(node) => (history.interner().arrays().symbols(node), true),
         Answer::Value(found) if class.function.finds_values() && found != Symbol::NONE => {
             (vec![found], false)
@@ -46,6 +50,9 @@ pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Opt
         origin => origin,
     }
 }
+
+/// The most lines that one sentence lists.
+const LINES: usize = 4;
 
 struct Object<'a> {
     history: &'a History,
@@ -80,11 +87,33 @@ impl Object<'_> {
     /// Where a value may come from that nobody had put there by then. `it` stands for the value in the sentence.
     fn origin(&self, key: Symbol, value: Symbol, it: &str) -> Option<String> {
         let verb = self.verb();
-        if let Some(line) = self.history.failed_write(key, value) {
-            return Some(format!("only line {line} {verb}{it}, and that failed"));
-        }
-        if let Some((later, _)) = self.puts().find(|(_, put)| *put == value) {
-            return Some(format!("only line {} {verb}{it}, and that was called later", later.line));
+        let tried =
+            self.operations.iter().filter(|it| put(it.class.function, it.class.arguments) == Some(value));
+        let (refused, later): (Vec<&Packed>, Vec<_>) = tried.partition(|it| it.class.put().is_none());
+        let failed = self.history.failed_writes(key, value).chain(refused.iter().map(|it| it.line));
+        let (failed, later) =
+            (failed.collect::<Vec<_>>(), later.iter().map(|it| it.line).collect::<Vec<_>>());
+        let fate = match (&failed[..], &later[..]) {
+            ([], []) => None,
+            (_, []) => Some("failed"),
+            ([], _) => Some("was called later"),
+            _ => Some("failed or was called later"),
+        };
+        if let Some(fate) = fate {
+            let mut lines = [failed, later].concat();
+            lines.sort_unstable();
+            return Some(match &lines[..] {
+                [line] => format!("only line {line} {verb}{it}, and that {fate}"),
+                [first @ .., last] if first.len() < LINES => {
+                    let first = first.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+                    format!("only lines {first} and {last} {verb}{it}, and each of them {fate}")
+                }
+                _ => format!(
+                    "{} operations {verb}{it}, from line {} on, and each of them {fate}",
+                    lines.len(),
+                    lines[0]
+                ),
+            });
         }
         let found = self.history.interner().value(value)?;
         let is_alike =

@@ -42,6 +42,8 @@ pub(super) fn narrow(
         DataType::Counter | DataType::Bank if known > MANY / 10 => {
             Some(Narrowed { core: sums::refuted_excerpt(operations, stuck, options)?, remark: None })
         }
+        // Its model relies on all answers, so none may be taken away.
+        DataType::EtcdStore => Some(Narrowed { core: (0..operations.len() as u32).collect(), remark: None }),
         DataType::FencedLock => {
             let (other, _) = operations
                 .iter()

@@ -223,9 +223,12 @@ impl Cut<'_> {
 
     /// Groups the operations by the value that they put or find. `None`: removing such a group could create a contradiction.
     fn values(&self) -> Option<BTreeMap<Symbol, Vec<u32>>> {
-        use DataType::{FencedLock, Lock, ReentrantLock};
-        let is_lock = matches!(self.history.data_type(), Lock | ReentrantLock | FencedLock);
-        if is_lock || self.is_register() && self.counts() {
+        use DataType::{EtcdStore, FencedLock, Lock, ReentrantLock, VersionedKeyValue};
+        let is_tangled = matches!(
+            self.history.data_type(),
+            Lock | ReentrantLock | FencedLock | VersionedKeyValue | EtcdStore
+        );
+        if is_tangled || self.is_register() && self.counts() {
             return None;
         }
         let appends = self.kept.iter().any(|&local| self.get(local).class.function == Function::Append);
@@ -245,7 +248,7 @@ impl Cut<'_> {
         for &local in &self.kept {
             let class = self.get(local).class;
             let value = match (class.function, class.answer) {
-                (Function::Cas, Answer::Bool(false)) => return None,
+                (Function::Cas, Answer::Bool(false)) | (Function::GetAndSet, _) => return None,
                 (function, _) if function.counts() => continue,
                 (Function::Append, _) if is_seen(class.arguments[0]) => continue,
                 (Function::Write | Function::Put, _) if appends && is_seen(class.arguments[0]) => {

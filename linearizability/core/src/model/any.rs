@@ -1,7 +1,7 @@
 //! Any of the built-in objects, so that what judges histories is compiled once and not for each of them.
 use super::{
     Accounts, AppendLog, Bank, Counter, FencedLock, KeyValue, Lock, Object, PriorityQueue, Queue,
-    ReentrantLock, Set, Stack, WholeSet,
+    ReentrantLock, Set, Stack, WholeSet, etcd::Etcd, versioned::Versioned,
 };
 use crate::{DataType, History, Op, Output, Value, history::Start};
 
@@ -68,6 +68,8 @@ macro_rules! any_object {
                     AnyState::KeyValue(Some(Value::Text(text))) => text.len(),
                     // A chain shares all its links but the last with other states.
                     AnyState::Stack(_) | AnyState::AppendLog(_) => 2 * size_of::<Value>(),
+                    // The nodes of a tree, and the links of one change.
+                    AnyState::Etcd(store) => 64 * (store.keys.len() + 6),
                     _ => 0,
                 }
             }
@@ -90,6 +92,7 @@ macro_rules! any_object {
 
 any_object! {
     KeyValue Queue Stack Set WholeSet PriorityQueue Counter Bank Accounts AppendLog Lock ReentrantLock FencedLock
+    Versioned Etcd
 }
 
 impl AnyObject {
@@ -101,6 +104,7 @@ impl AnyObject {
             (DataType::Bank, Start::Balances(balances)) => {
                 AnyObject::Accounts(Accounts { balances: Some(balances.to_vec()), accounts })
             }
+            (DataType::EtcdStore, _) => AnyObject::Etcd(Etcd::of(history)),
             (DataType::Set, _) if history.is_read_whole() => AnyObject::WholeSet(WholeSet),
             (data_type, _) => AnyObject::new(data_type, history.initial(), accounts),
         }
@@ -130,6 +134,10 @@ impl AnyObject {
             DataType::Lock => AnyObject::Lock(Lock),
             DataType::ReentrantLock => AnyObject::ReentrantLock(ReentrantLock),
             DataType::FencedLock => AnyObject::FencedLock(FencedLock),
+            DataType::VersionedKeyValue => {
+                AnyObject::Versioned(Versioned(KeyValue { initial: initial.cloned() }))
+            }
+            DataType::EtcdStore => AnyObject::Etcd(Etcd::default()),
             other => unreachable!("each data type has a model, but {other} has none"),
         }
     }

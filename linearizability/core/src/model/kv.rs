@@ -2,7 +2,8 @@
 use super::{Object, counter::is_said};
 use crate::{Op, Output, Value};
 
-/// A register, a cas register, or one key of a store: `read`, `write`, `cas`, `get`, `put`, `append`, `delete`, `inc`, `fetch-add`.
+/// A register, a cas register, or one key of a store: `read`, `write`, `cas`, `get`, `put`, `append`, `delete`, `inc`, `fetch-add`,
+/// `get-and-set`.
 #[derive(Clone, Debug, Default)]
 pub struct KeyValue {
     /// What it holds at first.
@@ -20,6 +21,7 @@ impl Object for KeyValue {
         Some(match op {
             Op::Read | Op::Get => (state.clone(), Output::from(state.clone())),
             Op::Write(value) | Op::Put(value) => (Some(value.clone()), Output::Null),
+            Op::GetAndSet(value) => (Some(value.clone()), Output::from(state.clone())),
             Op::Delete => (None, Output::Null),
             Op::Append(value) => (Some(appended(state.as_ref(), value)), Output::Null),
             Op::Cas { from, to } if state.as_ref() == Some(from) => (Some(to.clone()), Output::Bool(true)),

@@ -249,7 +249,8 @@ impl Effect {
     fn of(class: Class) -> Result<Effect, Unclear> {
         let [first, second, _] = class.arguments;
         let (reads, writes) = match (class.function, class.answer) {
-            (Function::Write | Function::Put, _) => (None, Some(first)),
+            (Function::GetAndSet, Answer::Value(old)) => (Some(old), Some(first)),
+            (Function::Write | Function::Put | Function::GetAndSet, _) => (None, Some(first)),
             (Function::Delete, _) => (None, Some(Symbol::NONE)),
             (Function::Cas, Answer::Bool(false)) => return Err(Unclear::FailedCas),
             (Function::Cas, _) => (Some(first), Some(second)),

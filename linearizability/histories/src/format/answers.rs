@@ -56,7 +56,7 @@ fn number(text: &str) -> Option<i64> {
 }
 
 /// What people and programs write for an absent key and an empty container, without brackets and what joins the words.
-const NOTHING: [&str; 34] = [
+const NOTHING: [&str; 35] = [
     "",
     "null",
     "nil",
@@ -87,13 +87,14 @@ const NOTHING: [&str; 34] = [
     "nosuchkey",
     "errnosuchkey",
     "nokey",
+    "errnokey",
     "novalue",
     "notexist",
     "doesnotexist",
     "keydoesnotexist",
 ];
 
-fn is_nothing(text: &str) -> bool {
+pub(crate) fn is_nothing(text: &str) -> bool {
     const LONGEST: usize = 40;
     let joins = |letter: char| letter.is_whitespace() || "-_:.()<>[]{}\"'`".contains(letter);
     let letters = || text.chars().filter(|letter| !joins(*letter)).flat_map(char::to_lowercase);

@@ -21,10 +21,11 @@ pub(super) enum Column {
     Status,
     Code,
     Error,
+    Version,
 }
 
 /// The usual names of each column. If a table has several, the first of them here counts.
-const COLUMNS: [(Column, &[&str]); 16] = [
+const COLUMNS: [(Column, &[&str]); 17] = [
     (
         Column::Client,
         &[
@@ -98,11 +99,12 @@ const COLUMNS: [(Column, &[&str]); 16] = [
         Column::Latency,
         &["latency", "duration", "elapsed", "elapsed_time", "response_time", "time_taken", "took"],
     ),
-    (Column::Output, &["output", "result", "response", "answer", "reply", "found", "return_value"]),
+    (Column::Output, &["output", "result", "response", "answer", "reply", "found", "return_value", "exists"]),
     (Column::Ok, &["ok", "success"]),
     (Column::Status, &["status", "outcome"]),
     (Column::Code, &["status_code", "http_status", "code"]),
     (Column::Error, &["error", "err", "exception", "error_message"]),
+    (Column::Version, &["version", "expected_version"]),
 ];
 
 /// The units that the name of a time may end with, in nanoseconds.
@@ -139,7 +141,8 @@ impl Column {
     /// The same, and how many names of the column come first.
     fn ranked(name: &str) -> Option<(Column, usize)> {
         let name = letters(name);
-        let place = |names: &[&str]| names.iter().position(|known| letters(known) == name);
+        let is_it = |known: &&str| known.bytes().filter(|letter| *letter != b'_').eq(name.bytes());
+        let place = |names: &[&str]| names.iter().position(is_it);
         let found = COLUMNS.iter().find_map(|(column, names)| Some((*column, place(names)?)));
         found.filter(|(column, _)| *column != Column::Latency)
     }
@@ -196,7 +199,7 @@ impl Meaning {
 }
 
 /// A name without what stands between its words, in lower case.
-fn letters(name: &str) -> String {
+pub(super) fn letters(name: &str) -> String {
     name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
@@ -240,6 +243,11 @@ impl Header {
 
     pub(super) fn place(&self, column: Column) -> Option<usize> {
         self.columns.iter().position(|known| *known == Some(column))
+    }
+
+    /// What the file calls a column; nothing if it has none.
+    pub(super) fn name(&self, column: Column) -> &str {
+        self.place(column).map_or("", |place| &self.names[place])
     }
 
     /// Refuses a table without the columns that each needs, and one whose times have different units.

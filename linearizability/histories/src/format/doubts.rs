@@ -2,9 +2,11 @@
 use super::{
     columns::Column,
     edn::brief,
+    fields::{is_acknowledgement, is_blank, is_failure, is_no, is_not_found},
+    http,
     row::{Cells, Row, Values, cell},
 };
-use crate::{HistoryError, function::Function};
+use crate::{HistoryError, function::Function, hash::FastSet};
 
 /// The words with which a status says that an operation was answered. Any other word may be the name of an error.
 const ANSWERED: [&str; 18] = [
@@ -28,9 +30,6 @@ const ANSWERED: [&str; 18] = [
     "miss",
 ];
 
-/// The words of a column `result` that say that nobody knows what became of an operation.
-const FAILED: [&str; 7] = ["fail", "failed", "failure", "error", "timeout", "info", "unknown"];
-
 pub(super) fn is_answered(word: &str) -> bool {
     ANSWERED.contains(&word.replace([' ', '-'], "_").as_str())
 }
@@ -46,7 +45,7 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
     };
     let cell = |cells: &Cells, place| cell(cells, place).map(str::to_lowercase).unwrap_or_default();
     let is_status =
-        |word: &str| !["true", "false"].contains(&word) && (is_answered(word) || FAILED.contains(&word));
+        |word: &str| !["true", "false"].contains(&word) && (is_answered(word) || is_failure(word));
     let has_words =
         rows.iter().map(|(_, cells)| cell(cells, output)).all(|word| word.is_empty() || is_status(&word));
     let reads_value = |(_, cells): &(usize, Cells)| {
@@ -55,6 +54,35 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
     if has_words && rows.iter().any(reads_value) {
         columns[output] = Some(Column::Status);
     }
+}
+
+/// The column with what reads found. A table may have a column for answers, and use it only to say how operations went.
+pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
+    let reads = || rows.iter().filter(|row| row.named().is_some_and(Row::only_finds));
+    let is_word = |cell| is_acknowledgement(cell) || is_no(cell) || is_failure(cell) || is_not_found(cell);
+    let has_values = reads().filter_map(|row| row.get(Column::Value)).any(|cell| !is_blank(cell));
+    let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
+    let has_column = rows.first().is_some_and(|row| row.header.place(Column::Output).is_some());
+    if has_column && (has_answers || !has_values) { Column::Output } else { Column::Value }
+}
+
+/// The words for failures that somebody wrote as values. Whoever finds one of these has not failed.
+pub(super) fn written_failures<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
+    let writes = rows.iter().filter(|row| !row.named().is_some_and(Row::only_finds));
+    let written = writes.flat_map(|row| [row.get(Column::Value), row.get(Column::To)]).flatten();
+    written.filter(|cell| cell.starts_with(char::is_alphabetic) && is_failure(cell)).collect()
+}
+
+/// Numbers that are no HTTP codes are those of some program, which alone knows what they mean. If all are 0, or all are 1, all went well.
+pub(super) fn refuse_other_codes(rows: &[Row<'_>], column: Column) -> Result<(), HistoryError> {
+    let is_number = |cell: &&str| http::number(cell).is_some() || cell.parse::<f64>().is_ok();
+    let mut codes = rows.iter().filter_map(|row| Some((row, row.get(column).filter(is_number)?)));
+    let is = |code: &str, number: u64| http::number(code) == Some(number);
+    if codes.clone().all(|(_, code)| is(code, 1)) {
+        return Ok(());
+    }
+    let other = codes.find(|(row, code)| !is(code, 0) && !row.has_failed());
+    other.map_or(Ok(()), |(row, _)| Err(row.unjudged(column)))
 }
 
 /// What the values of these rows are.

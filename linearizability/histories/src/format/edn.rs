@@ -47,6 +47,15 @@ impl Edn {
         }
     }
 
+    /// A word without its colon or its quotes, and anything else as it is displayed.
+    pub(crate) fn text(&self) -> Cow<'_, str> {
+        self.word().map_or_else(|| self.to_string().into(), Cow::from)
+    }
+
+    pub(crate) fn entries(&self) -> &[(Edn, Edn)] {
+        if let Edn::Map(entries) = self { entries } else { &[] }
+    }
+
     pub(crate) fn elements(&self) -> Option<&[Edn]> {
         match self {
             Edn::Vector(elements) => Some(elements),

@@ -29,16 +29,21 @@ pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
     let header = Header::new(Some(table.line), table.names);
     let place = |name: &str| header.names.iter().position(|known| known.eq_ignore_ascii_case(name));
     let column = |column| header.place(column);
-    // What an event has under these names; of several places, the first with something in it counts.
-    let members = [
-        ("time", [place("time"), None]),
-        ("index", [place("index"), None]),
-        ("process", [column(Column::Client), None]),
-        ("f", [column(Column::Op), None]),
-        ("key", [column(Column::Key), None]),
-        ("value", [column(Column::Output), column(Column::Value)]),
+    // What an event has under these names. The other columns keep their own.
+    let known = [
+        ("time", place("time")),
+        ("index", place("index")),
+        ("process", column(Column::Client)),
+        ("f", column(Column::Op)),
+        ("key", column(Column::Key)),
+        ("value", column(Column::Value)),
     ];
     let kind = place("type");
+    let name = |(place, name): (usize, &String)| match known.iter().find(|(_, known)| *known == Some(place)) {
+        Some((name, _)) => Some(Edn::Keyword((*name).to_owned())),
+        None => (!name.is_empty() && Some(place) != kind).then(|| Edn::Scalar(name.as_str().into())),
+    };
+    let names = header.names.iter().enumerate().map(name).collect::<Vec<_>>();
     let mut events = String::new();
     let mut lines = 1;
     for (line, cells) in records {
@@ -47,9 +52,9 @@ pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
         let cell = |place: Option<usize>| cells.get(place?)?.as_deref();
         let kind = cell(kind).unwrap_or("nil").to_lowercase();
         events += &format!("{{:type :{kind}");
-        for (name, places) in members {
-            if let Some(found) = places.into_iter().find_map(cell) {
-                events += &format!(" :{name} {}", form(found));
+        for (name, found) in names.iter().zip(&cells) {
+            if let (Some(name), Some(found)) = (name, found) {
+                events += &format!(" {name} {}", form(found));
             }
         }
         events.push('}');

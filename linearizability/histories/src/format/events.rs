@@ -13,9 +13,10 @@
 use super::{
     columns::Column,
     edn::{Edn, Reader, brief},
+    fields::{Unread, is_acknowledgement, is_failure},
     json::first_object,
 };
-use crate::{HistoryError, Value};
+use crate::{HistoryError, Value, function::Function};
 
 /// What happened to one operation of one process.
 #[derive(Debug)]
@@ -30,6 +31,8 @@ pub(crate) struct Event {
     pub(crate) function: Option<String>,
     pub(crate) key: Option<Edn>,
     pub(crate) value: Edn,
+    /// The answer of a write, if it has a member of its own, and the name of that.
+    pub(crate) told: Option<Box<(String, Edn)>>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -62,6 +65,9 @@ pub(crate) struct Events<'a> {
     is_vector: bool,
     /// The events in their order, where lines do not give it.
     sorted: Option<std::vec::IntoIter<Place<'a>>>,
+    /// Whether the last row of a table ended with an error, whose text may go on in the next lines.
+    is_in_error: bool,
+    pub(super) unread: Unread,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -98,14 +104,14 @@ impl<'a> Events<'a> {
         };
         let mut reader = if is_json(text) { Reader::json(text) } else { Reader::new(text) };
         let is_vector = syntax == Syntax::Maps && reader.enter_vector()?;
-        Ok(Events { syntax, reader, is_vector, sorted: None })
+        Ok(Events { syntax, reader, is_vector, sorted: None, is_in_error: false, unread: Unread::default() })
     }
 
     /// The next event of a client; those of the nemesis say nothing about the object.
     pub(crate) fn next_event(&mut self) -> Result<Option<Event>, HistoryError> {
         loop {
             let Some((at, line, form)) = self.next_place()? else { return Ok(None) };
-            if let Some(event) = Event::new(at, line, form)? {
+            if let Some(event) = Event::new(at, line, form, &mut self.unread)? {
                 return Ok(Some(event));
             }
         }
@@ -148,8 +154,15 @@ impl<'a> Events<'a> {
             let next = rest.find('\n').map_or("", |end| &rest[end + 1..]);
             self.reader = self.reader.moved_to(next, line + 1);
             match Row::of(content) {
-                Some(row) => return row.form(line).map(|form| Some((line, form))),
-                None if is_log || content.trim().is_empty() => {}
+                // The text of an error may mention `:ok`.
+                Some(_) if self.is_in_error && !is_log && !is_like_event(content) => {}
+                Some(row) => {
+                    let (form, has_error) = row.form(line)?;
+                    self.is_in_error = has_error;
+                    return Ok(Some((line, form)));
+                }
+                None if (is_log || self.is_in_error) && !is_like_event(content)
+                    || content.trim().is_empty() => {}
                 None => {
                     let reason = format!("`{}` is no event: PROCESS :invoke :f VALUE", brief(content.trim()));
                     return Err(HistoryError::Log { line, reason });
@@ -210,12 +223,17 @@ impl<'a> Events<'a> {
 
 impl Event {
     /// `None` for an event of the nemesis, which is no client.
-    fn new(at: Option<u64>, line: usize, form: Edn) -> Result<Option<Event>, HistoryError> {
+    fn new(
+        at: Option<u64>,
+        line: usize,
+        form: Edn,
+        unread: &mut Unread,
+    ) -> Result<Option<Event>, HistoryError> {
         let bad = |reason: String| HistoryError::Log { line, reason };
         let Edn::Map(entries) = form else { return Err(bad(format!("{} is no event", brief(&form)))) };
         let (mut process, mut kind, mut function, mut key, mut value) = (None, None, None, None, None);
         // Under other names than Jepsen's, which count if an event has both.
-        let mut others = [const { None::<Edn> }; 4];
+        let mut others = Vec::new();
         for (name, entry) in entries {
             let Some(name) = name.word() else { continue };
             match name {
@@ -224,18 +242,21 @@ impl Event {
                 "f" => function = Some(entry),
                 "key" => key = Some(entry),
                 "value" => value = Some(entry),
-                _ => {
-                    let columns = [Column::Client, Column::Op, Column::Key, Column::Value];
-                    let column = Column::named(name);
-                    if let Some(place) = columns.iter().position(|known| Some(*known) == column) {
-                        others[place].get_or_insert(entry);
-                    }
-                }
+                // The type says what became of an operation, whatever its error is.
+                "time" | "index" | "error" => {}
+                _ if entry == Edn::Nil => {}
+                _ => others.push((Column::named(name), name.to_owned(), entry)),
             }
         }
-        let [client, op, other_key, argument] = others;
-        (process, function) = (process.or(client), function.or(op));
-        (key, value) = (key.or(other_key), value.or(argument));
+        let mut take = |column| {
+            let place = others.iter().position(|(known, ..)| *known == Some(column))?;
+            let (_, name, entry) = others.remove(place);
+            Some((name, entry))
+        };
+        let mut or = |own: Option<Edn>, column| own.or_else(|| Some(take(column)?.1));
+        (process, function) = (or(process, Column::Client), or(function, Column::Op));
+        (key, value) = (or(key, Column::Key), or(value, Column::Value));
+        let output = take(Column::Output);
         let process = process.ok_or_else(|| bad("the event has no :process".to_owned()))?;
         if process.word() == Some("nemesis") {
             return Ok(None);
@@ -253,7 +274,37 @@ impl Event {
             },
         };
         let key = key.filter(|key| *key != Edn::Nil);
-        Ok(Some(Event { line, at, process, kind, function, key, value: value.unwrap_or(Edn::Nil) }))
+        let mut event =
+            Event { line, at, process, kind, function, key, value: value.unwrap_or(Edn::Nil), told: None };
+        if let Some((name, output)) = output.filter(|_| kind == Kind::Ok) {
+            event.answer(name, output)?;
+        }
+        for (_, name, entry) in others.iter().filter(|_| matches!(kind, Kind::Invoke | Kind::Ok)) {
+            let key = event.key.as_ref().map(Edn::text).unwrap_or_default();
+            unread.check(line, [event.name(), &key], name, &entry.text())?;
+        }
+        Ok(Some(event))
+    }
+
+    /// Takes in an answer that stands beside the value, under this name.
+    fn answer(&mut self, name: String, output: Edn) -> Result<(), HistoryError> {
+        let text = output.text();
+        let is_done = is_acknowledgement(&text);
+        match self.function.as_deref().and_then(Function::named) {
+            Some(function) if function.is_silent() => self.told = Some(Box::new((name, output))),
+            Some(function) if is_done && function.finds_values() && self.value == Edn::Nil => {
+                self.value = output
+            }
+            Some(function) if is_done && function.finds_values() => {}
+            known if is_done && (known.is_none() || output.word().is_some()) => {}
+            Some(_) if !is_failure(&text) => self.value = output,
+            _ => return Err(HistoryError::unjudged(self.line, &name, text, self.name())),
+        }
+        Ok(())
+    }
+
+    pub(super) fn name(&self) -> &str {
+        self.function.as_deref().unwrap_or("nil")
     }
 }
 
@@ -284,20 +335,52 @@ impl<'a> Row<'a> {
         None
     }
 
-    fn form(&self, line: usize) -> Result<Edn, HistoryError> {
+    /// The event as a map, and whether an error follows it.
+    fn form(&self, line: usize) -> Result<(Edn, bool), HistoryError> {
         let keyword = |name: &str| Edn::Keyword(name.to_owned());
         let mut event = vec![(keyword("type"), keyword(self.kind))];
         let mut forms = Reader::new(self.process).moved_to(self.process, line);
         let process = forms.next_form()?.unwrap_or(Edn::Nil);
         // Events of the nemesis have many forms, so the rest of their lines is not read.
+        let mut has_error = true;
         if process.word() != Some("nemesis") {
             let mut forms = forms.moved_to(self.rest, line);
             event.push((keyword("f"), forms.next_form()?.unwrap_or(Edn::Nil)));
             event.push((keyword("value"), forms.next_form()?.unwrap_or(Edn::Nil)));
+            let error = forms.rest().trim();
+            has_error = !error.is_empty();
+            let is_value = error.starts_with(|first: char| first.is_ascii_digit() || first == '"')
+                && !self.rest.contains('\t')
+                || error.parse::<i64>().is_ok()
+                || error.parse::<bool>().is_ok();
+            if is_value && matches!(self.kind, "invoke" | "ok") {
+                let reason = format!(
+                    "`{}` follows the value of this event, which has one; write a key and a value as a pair, such as [\"k\" 1]",
+                    brief(error)
+                );
+                return Err(HistoryError::NoOperation { line, reason });
+            }
         }
         event.push((keyword("process"), process));
-        Ok(Edn::Map(event))
+        Ok((Edn::Map(event), has_error))
     }
+}
+
+/// Whether a line is a row of the table, or a damaged one: a keyword follows a process, and then an operation or a tab.
+fn is_like_event(line: &str) -> bool {
+    let words = line.split_whitespace().collect::<Vec<_>>();
+    let is_operation = |word: &str| {
+        word.strip_prefix(':').is_some_and(|name| name == "txn" || Function::named(name).is_some())
+    };
+    let begins = matches!(words[..], [process, kind, ..] if kind.starts_with(':') && (process.parse::<u64>().is_ok() || process == ":nemesis"));
+    begins
+        || words.windows(3).enumerate().any(|(place, row)| {
+            (place == 0 || row[0].parse::<u64>().is_ok())
+                && !row[0].contains('{')
+                && row[1].starts_with(':')
+                && is_operation(row[2])
+                && (line.contains('\t') || Kind::named(&row[1][1..]).is_some())
+        })
 }
 
 /// How many lines of a text are searched for the first row of a table.

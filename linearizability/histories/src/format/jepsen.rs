@@ -7,35 +7,54 @@ use std::ops::ControlFlow;
 use super::{
     accounts,
     columns::Column,
-    doubts::is_answered,
     edn::{Edn, brief},
     events::{Event, Events, Kind as Happened},
+    fields::{Unread, is_acknowledgement, is_failure, is_no},
     recorder::{End, Recorder},
+    row::Row,
     survey::{Shape, Survey},
 };
 use crate::{
-    Format, History, HistoryBuilder, HistoryError, Op, Output, Value,
+    DataType, Format, History, HistoryBuilder, HistoryError, Op, Output, Value,
     function::{Arguments, Function, Kind},
 };
 
 pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Result<History, HistoryError> {
     let survey = Survey::of(text)?;
-    let builder = survey.start(builder, format)?;
-    let reader = Reader { survey, format };
+    let mut builder = survey.start(builder, format)?;
+    let is_versioned = survey.shape == Shape::Versioned;
+    let judges_versions = is_versioned && !builder.chosen.is_some_and(DataType::is_register);
+    if is_versioned && !judges_versions {
+        builder.remark("versions are not judged, because the data type that was named has none".to_owned());
+    }
+    let reader = Reader { survey, format, judges_versions };
     let mut recorder = Recorder::new(builder);
-    for_each_event(text, |event| {
+    let mut events = Events::new(text)?;
+    let mut is_choice_known = false;
+    while let Some(event) = events.next_event()? {
         if event.kind == Happened::Invoke {
             reader.function(&event)?;
             recorder.call(event)?;
         } else if let Some(called) = recorder.called(&event) {
-            let end = reader.end(&called.event, Some(&event))?;
+            let mut end = reader.end(&called.event, Some(&event))?;
+            if let End::Answered { key, op, output } = &mut end {
+                if let Some((name, told)) = event.told.as_deref() {
+                    recorder.builder.answers_in(name);
+                    *output = Output::from(told.value());
+                } else if !is_choice_known && reader.is_changed(&called.event, op) {
+                    reader.refuse_old_value(text, &event, key.as_ref(), op)?;
+                    is_choice_known = true;
+                }
+            }
             recorder.end(called, end)?;
         } else if event.kind != Happened::Info {
             return Err(without_call(&event));
         }
         // A process that has called nothing has something else to tell, such as that it crashed.
-        Ok(ControlFlow::Continue(()))
-    })?;
+    }
+    if let names @ [_, ..] = &events.unread.names()[..] {
+        recorder.builder.remark(format!("these members of events were ignored: {}", brief(names.join(", "))));
+    }
     for called in recorder.still_open() {
         let end = reader.end(&called.event, None)?;
         recorder.end(called, end)?;
@@ -66,6 +85,7 @@ fn without_call(event: &Event) -> HistoryError {
 struct Reader {
     survey: Survey,
     format: Format,
+    judges_versions: bool,
 }
 
 impl Reader {
@@ -107,24 +127,109 @@ impl Reader {
             });
         }
         let (own_key, answer) = self.parts(ended);
+        let unjudged =
+            |field, found: &Edn| Err(HistoryError::unjudged(ended.line, field, found, ended.name()));
+        if let (Some(key), Some(other)) = (&key, &own_key)
+            && key != other
+        {
+            let reason = format!(
+                "this answer has the key {}, and its call {}; write the same in both",
+                brief(other),
+                brief(key)
+            );
+            return Err(HistoryError::NoOperation { line: ended.line, reason });
+        }
         let key = key.or(own_key);
         let is_answer = matches!(answer, Edn::Bool(_)) && function.admits(&Output::Bool(true)).is_ok();
         if let Some(sum) = sum(function, &asked, &answer) {
             let op = self.op(function, called, &asked)?;
             return Ok(End::Counted { key, op, sum, is_repeated: asked == answer });
         }
-        let chooses = !is_answer && !function.counts() && !says_done(&asked, &answer);
+        let says_more = !is_answer && !says_done(&asked, &answer);
+        let is_news =
+            says_more && answer != asked && !Row::only_finds(function) && function != Function::GetAndSet;
+        let is_no_value = asked != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
+        let takes_none = function.counts() || function == Function::Delete;
+        if is_news
+            && (is_no_value && !matches!(asked, Edn::Bool(_))
+                || takes_none && !is_acknowledgement(&answer.text()))
+        {
+            return unjudged("value", &answer);
+        }
+        let chooses = says_more && !function.counts() && function != Function::GetAndSet;
         let chosen = chooses.then(|| self.op(function, called, &answer));
         let op = match (chosen, self.op(function, called, &asked)) {
-            // What comes with the answer need not be arguments.
-            (Some(Err(_)), Ok(op)) => op,
+            // A swap may be answered with what it wrote, or with what it found.
+            (Some(Err(_)), Ok(op)) if op.arguments().contains(&answer.value()) => op,
+            (Some(Err(_)), Ok(_)) => return unjudged("value", &answer),
             (chosen, asked) => chosen.unwrap_or(asked)?,
         };
         // Whoever reads nil from a set or a counter has read nothing.
         if function == Function::Read && answer == Edn::Nil && self.survey.is_collection() {
             return Ok(End::DidNotTakePlace { key, op: None });
         }
-        Ok(End::Answered { key, op, output: self.output(function, ended, &answer)? })
+        let output = self.output(function, ended, &answer)?;
+        let (op, output) = match (self.version(ended), op, output) {
+            (None, op, output) => (op, output),
+            (Some(&Edn::Scalar(Value::Number(version @ 0..))), op, output) => match (op, output) {
+                (Op::Read, Output::Value(value)) => {
+                    (Op::GetVersioned, Output::Array(vec![value, version.into()]))
+                }
+                (Op::Read, Output::Null) if version == 0 => (Op::GetVersioned, Output::Null),
+                // A write is told the version that it made.
+                (Op::Write(value), _) => {
+                    (Op::PutIfVersion { value, version: version - 1 }, Output::Bool(true))
+                }
+                (Op::Cas { from, to }, output) => {
+                    (Op::CasIfVersion { from, to, version: version - 1 }, output)
+                }
+                _ => return unjudged("version", &ended.value),
+            },
+            (Some(other), ..) => return unjudged("version", other),
+        };
+        Ok(End::Answered { key, op, output })
+    }
+
+    /// The version in a value such as `[key [version value]]`, if it has one that is judged.
+    fn version<'a>(&self, event: &'a Event) -> Option<&'a Edn> {
+        let [_, pair] = event.value.elements().filter(|_| self.judges_versions)? else { return None };
+        let [version, _] = pair.elements()? else { return None };
+        Some(version).filter(|version| **version != Edn::Nil)
+    }
+
+    /// Whether a write ended with another value than it was called with.
+    fn is_changed(&self, called: &Event, op: &Op) -> bool {
+        let (Op::Write(written) | Op::Put(written)) = op else { return false };
+        self.parts(called).1.value().is_some_and(|asked| asked != *written)
+    }
+
+    /// A client may change its mind about what it writes. But if it ends with the value of another write, it may as well have been told
+    /// the old value.
+    fn refuse_old_value(
+        &self,
+        text: &str,
+        ended: &Event,
+        key: Option<&Value>,
+        op: &Op,
+    ) -> Result<(), HistoryError> {
+        for_each_event(text, |other| {
+            let (other_key, asked) = self.parts(&other);
+            let is_same = self
+                .function(&other)
+                .and_then(|function| self.op(function, &other, &asked))
+                .is_ok_and(|other| other == *op);
+            if other.kind != Happened::Invoke || other_key.as_ref() != key || !is_same {
+                return Ok(ControlFlow::Continue(()));
+            }
+            let reason = format!(
+                "the `value` of this `{}` is {}, which line {} writes, and not what it was called with; if that is the value that \
+                 was there before, call the operation `get-and-set`; if it is what was written, write it in the call, too",
+                brief(ended.name()),
+                brief(asked),
+                other.line
+            );
+            Err(HistoryError::NoOperation { line: ended.line, reason })
+        })
     }
 
     /// How a `drain` of a queue ended. Its answer lists the values that it took.
@@ -189,7 +294,14 @@ impl Reader {
                 return Err(HistoryError::NoOperation { line, reason });
             }
             (Edn::Vector(values), _) => values.iter().map(Some).collect(),
-            (map, names) => names.iter().map(|(name, _)| member(map, name)).collect(),
+            (map, names) => {
+                let given = names.iter().map(|(name, _)| member(map, name)).collect::<Vec<_>>();
+                let is_read = |entry: &Edn| given.iter().flatten().any(|read| std::ptr::eq(*read, entry));
+                for (field, entry) in map.entries().iter().filter(|(_, entry)| !is_read(entry)) {
+                    Unread::default().check(line, [name, ""], &field.text(), &entry.text())?;
+                }
+                given
+            }
         };
         let mut arguments: Arguments = [None, None, None];
         for (place, &(field, kind)) in wanted.iter().enumerate() {
@@ -249,7 +361,13 @@ impl Reader {
                     _ => Output::Bool(true),
                 })
             }
-            (Function::Cas | Function::Release, _) => Ok(Output::Bool(true)),
+            (Function::Cas | Function::Release | Function::PutIfVersion | Function::CasIfVersion, _) => {
+                Ok(Output::Bool(true))
+            }
+            (Function::GetVersioned, Edn::Vector(pair)) => {
+                Ok(Output::Array(pair.iter().filter_map(Edn::value).collect()))
+            }
+            (Function::GetAndSet, _) => Ok(Output::from(value.value())),
             (Function::Contains, _) => Err(wrong("true or false")),
             _ if !function.arguments().is_empty() || function == Function::Delete => Ok(Output::Null),
             _ => Ok(Output::from(value.value())),
@@ -271,14 +389,16 @@ fn says_done(asked: &Edn, answer: &Edn) -> bool {
     match answer {
         Edn::Nil => true,
         _ if *asked == Edn::Nil => false,
-        Edn::Bool(_) => !matches!(asked, Edn::Bool(_)),
-        answer => answer != asked && answer.word().is_some_and(|word| is_answered(&word.to_lowercase())),
+        Edn::Bool(done) => *done && !matches!(asked, Edn::Bool(_)),
+        answer => {
+            answer != asked && answer.word().is_some_and(|word| !word.is_empty() && is_acknowledgement(word))
+        }
     }
 }
 
 /// What a map has as this argument, under its name here or another usual one: a swap may have `:old` and `:new`, or `:expected` and
 /// `:value`.
-fn member<'a>(map: &'a Edn, name: &str) -> Option<&'a Edn> {
+pub(super) fn member<'a>(map: &'a Edn, name: &str) -> Option<&'a Edn> {
     let Edn::Map(entries) = map else { return None };
     let under = |column: Option<Column>| {
         let is_it = |form: &Edn| form.word().is_some_and(|word| Column::named(word) == column);
@@ -291,12 +411,6 @@ fn member<'a>(map: &'a Edn, name: &str) -> Option<&'a Edn> {
 /// Whether an argument is of the right kind. Priorities are compared, and as texts fractions would be in the wrong order.
 fn fits(function: Function, kind: Kind, form: &Edn, value: &Value) -> bool {
     kind.admits(value) && (function != Function::Insert || matches!(form, Edn::Scalar(_)))
-}
-
-impl Event {
-    fn name(&self) -> &str {
-        self.function.as_deref().unwrap_or("nil")
-    }
 }
 
 impl Survey {

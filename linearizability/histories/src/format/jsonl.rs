@@ -165,6 +165,8 @@ struct Fields<'a> {
     amount: Option<Json>,
     #[serde(default, deserialize_with = "present")]
     owner: Option<Json>,
+    #[serde(default, deserialize_with = "present")]
+    version: Option<Json>,
 }
 
 fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Json>, D::Error> {
@@ -209,6 +211,7 @@ impl Fields<'_> {
             ("to", self.to),
             ("amount", self.amount),
             ("owner", self.owner),
+            ("version", self.version),
         ];
         for (field, json) in given {
             let wanted = function.arguments().iter().position(|&(argument, _)| argument == field);

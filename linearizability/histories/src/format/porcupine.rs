@@ -7,18 +7,18 @@
 //! {"ClientId":0,"Kind":true,"Value":{},"Id":7}
 //! ```
 //!
-//! Input and output are types of the program that recorded them. Read are those that name the operation; what is absent is read
-//! as the empty string, or as nothing. An operation that returns at the end of time, or never, got no answer.
+//! Input and output are types of the program that recorded them: see [`members`]. An operation that returns at the end of time, or
+//! never, got no answer.
+mod members;
+
+use self::members::Habits;
 use super::{
     edn::{Edn, Reader, brief},
+    fields::Unread,
     json::{Objects, first_object},
     recorder::Clients,
 };
-use crate::{
-    History, HistoryBuilder, HistoryError, Op, Operation, Output, Value,
-    function::{Arguments, Function},
-    hash::FastMap,
-};
+use crate::{History, HistoryBuilder, HistoryError, Operation, Value, hash::FastMap};
 
 pub(super) fn is_recognised(text: &str) -> bool {
     let object = first_object(text);
@@ -26,113 +26,105 @@ pub(super) fn is_recognised(text: &str) -> bool {
     has("ClientId") && (has("Input") || has("Kind")) || has("clientId") && (has("input") || has("kind"))
 }
 
-pub(super) fn read(builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
-    let mut recorder = Recorder {
-        builder,
-        clients: Clients::default(),
-        first_client: None,
-        has_clients: false,
-        open: FastMap::default(),
-        now: 0,
-    };
-    for (line, object) in Objects::new(text) {
-        let form = Reader::json(object).moved_to(object, line).next_form()?.unwrap_or(Edn::Nil);
-        match any(&form, KIND) {
-            Some(kind) => recorder.event(line, &form, kind)?,
-            None => recorder.operation(line, &form)?,
-        }
+pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
+    let mut habits = Habits::default();
+    if Habits::may_be_in(text) {
+        for_each_call(text, |call| {
+            habits.learn(&call);
+            Ok(())
+        })?;
     }
-    recorder.finish()
+    let mut clients = Clients::default();
+    // Porcupine does not need clients, so a file may have the same one everywhere.
+    let (mut first_client, mut has_clients) = (None, false);
+    let has_events = for_each_call(text, |call| {
+        has_clients |= *first_client.get_or_insert_with(|| call.client.clone()) != call.client;
+        let (key, op, output) = habits.operation(&call, &mut builder)?;
+        let operation = match call.returned.zip(output) {
+            Some((at, output)) => {
+                Operation::called(clients.of(&call.client), call.at, op).returned(at, output)
+            }
+            None => Operation::called(clients.of_unanswered(&call.client), call.at, op),
+        };
+        builder.push_of(call.line, Operation { key, ..operation }, &clients)
+    })?;
+    if has_events {
+        builder.sort_by_call();
+    }
+    builder.name_clients(&clients);
+    if !has_clients {
+        builder.part_clients();
+    }
+    builder.absent(Value::from("")).finish()
 }
 
-const KIND: &[&str] = &["Kind", "kind"];
-
-struct Recorder {
-    builder: HistoryBuilder,
-    clients: Clients,
-    first_client: Option<Edn>,
-    /// Whether the file names several clients. Porcupine does not need them.
-    has_clients: bool,
-    /// The events that are calls and did not return yet, by their `Id`s.
-    open: FastMap<String, Call>,
-    /// How many events there were: the time of the last one.
-    now: u64,
-}
-
+/// An operation as the file has it.
 struct Call {
     line: usize,
     client: Edn,
     input: Edn,
     at: u64,
+    returned: Option<u64>,
+    output: Edn,
 }
 
-impl Recorder {
-    fn operation(&mut self, line: usize, form: &Edn) -> Result<(), HistoryError> {
-        let time = |form: &Edn| match form {
-            Edn::Scalar(Value::Number(time @ 0..)) => Ok(*time as u64),
-            other => {
-                let reason = format!("a time must be a whole number from 0 on, not {}", brief(other));
-                Err(HistoryError::Log { line, reason })
+/// Visits each operation. Returns whether they were put together from events.
+fn for_each_call(
+    text: &str,
+    mut visit: impl FnMut(Call) -> Result<(), HistoryError>,
+) -> Result<bool, HistoryError> {
+    const MEMBERS: [&str; 9] =
+        ["ClientId", "Input", "Call", "Output", "Return", "Kind", "Value", "Id", "Metadata"];
+    // The events that are calls and did not return yet, by their `Id`s, and how many events there were.
+    let (mut open, mut now) = (FastMap::<String, Call>::default(), 0);
+    let mut unread = Unread::default();
+    for (line, object) in Objects::new(text) {
+        let form = Reader::json(object).moved_to(object, line).next_form()?.unwrap_or(Edn::Nil);
+        for (name, entry) in form.entries() {
+            if !MEMBERS.iter().any(|known| known.eq_ignore_ascii_case(&name.text())) {
+                unread.check(line, ["Operation", ""], &name.text(), &entry.text())?;
             }
-        };
-        let client = needed(line, form, &["ClientId", "clientId"])?.clone();
-        let input = needed(line, form, &["Input", "input"])?.clone();
-        let call = Call { line, client, input, at: time(needed(line, form, &["Call", "call"])?)? };
-        let returned = any(form, &["Return", "return"]).map(time).transpose()?;
-        let output = any(form, &["Output", "output"]).unwrap_or(&Edn::Nil);
-        let end = returned.filter(|&returned| returned < i64::MAX as u64).map(|returned| (returned, output));
-        self.push(&call, end)
-    }
-
-    fn event(&mut self, line: usize, form: &Edn, kind: &Edn) -> Result<(), HistoryError> {
-        self.now += 1;
-        let id = needed(line, form, &["Id", "id"])?.to_string();
-        let value = any(form, &["Value", "value"]).unwrap_or(&Edn::Nil);
-        if matches!(kind, Edn::Bool(true) | Edn::Scalar(Value::Number(1))) {
-            let Some(call) = self.open.remove(&id) else {
-                let reason =
-                    format!("the operation with the `Id` {} returns, but was not called", brief(&id));
-                return Err(HistoryError::Log { line, reason });
+        }
+        let bad = |reason| Err(HistoryError::Log { line, reason });
+        let client = || needed(line, &form, &["ClientId", "clientId"]).cloned();
+        let Some(kind) = any(&form, &["Kind", "kind"]) else {
+            let time = |form: &Edn| match form {
+                Edn::Scalar(Value::Number(time @ 0..)) => Ok(*time as u64),
+                other => {
+                    let reason = format!("a time must be a whole number from 0 on, not {}", brief(other));
+                    Err(HistoryError::Log { line, reason })
+                }
             };
-            return self.push(&call, Some((self.now, value)));
-        }
-        let client = needed(line, form, &["ClientId", "clientId"])?.clone();
-        match self.open.insert(id, Call { line, client, input: value.clone(), at: self.now }) {
-            None => Ok(()),
-            Some(Call { line: other, .. }) => {
-                let reason =
-                    format!("this call has the `Id` of the one in line {other}, which has not returned");
-                Err(HistoryError::Log { line, reason })
-            }
-        }
-    }
-
-    fn push(&mut self, call: &Call, end: Option<(u64, &Edn)>) -> Result<(), HistoryError> {
-        self.has_clients |= *self.first_client.get_or_insert_with(|| call.client.clone()) != call.client;
-        let (function, op) =
-            op(&call.input).map_err(|reason| HistoryError::Log { line: call.line, reason })?;
-        let key = any(&call.input, &["Key", "key"]).and_then(Edn::value);
-        let operation = match end {
-            Some((returned, output)) => Operation::called(self.clients.of(&call.client), call.at, op)
-                .returned(returned, answer(function, output)),
-            None => Operation::called(self.clients.of_unanswered(&call.client), call.at, op),
+            let (client, input) = (client()?, needed(line, &form, &["Input", "input"])?.clone());
+            let at = time(needed(line, &form, &["Call", "call"])?)?;
+            let returned = any(&form, &["Return", "return"]).map(time).transpose()?;
+            let returned = returned.filter(|&returned| returned < i64::MAX as u64);
+            let output = any(&form, &["Output", "output"]).cloned().unwrap_or(Edn::Nil);
+            visit(Call { line, client, input, at, returned, output })?;
+            continue;
         };
-        self.builder.push_of(call.line, Operation { key, ..operation }, &self.clients)
-    }
-
-    fn finish(mut self) -> Result<History, HistoryError> {
-        let mut open = std::mem::take(&mut self.open).into_values().collect::<Vec<_>>();
-        open.sort_unstable_by_key(|call| call.at);
-        open.iter().try_for_each(|call| self.push(call, None))?;
-        if self.now > 0 {
-            self.builder.sort_by_call();
+        now += 1;
+        let id = needed(line, &form, &["Id", "id"])?.to_string();
+        let value = any(&form, &["Value", "value"]).cloned().unwrap_or(Edn::Nil);
+        if matches!(kind, Edn::Bool(true) | Edn::Scalar(Value::Number(1))) {
+            let Some(call) = open.remove(&id) else {
+                return bad(format!(
+                    "the operation with the `Id` {} returns, but was not called",
+                    brief(&id)
+                ));
+            };
+            visit(Call { returned: Some(now), output: value, ..call })?;
+        } else if let Some(Call { line: other, .. }) = open.insert(
+            id,
+            Call { line, client: client()?, input: value, at: now, returned: None, output: Edn::Nil },
+        ) {
+            return bad(format!("this call has the `Id` of the one in line {other}, which has not returned"));
         }
-        self.builder.name_clients(&self.clients);
-        if !self.has_clients {
-            self.builder.part_clients();
-        }
-        self.builder.absent(Value::from("")).finish()
     }
+    let mut open = open.into_values().collect::<Vec<_>>();
+    open.sort_unstable_by_key(|call| call.at);
+    open.into_iter().try_for_each(visit)?;
+    Ok(now > 0)
 }
 
 fn needed<'a>(line: usize, form: &'a Edn, names: &[&str]) -> Result<&'a Edn, HistoryError> {
@@ -144,47 +136,4 @@ fn needed<'a>(line: usize, form: &'a Edn, names: &[&str]) -> Result<&'a Edn, His
 
 fn any<'a>(form: &'a Edn, names: &[&str]) -> Option<&'a Edn> {
     names.iter().find_map(|name| form.get(name)).filter(|form| **form != Edn::Nil)
-}
-
-fn op(input: &Edn) -> Result<(Function, Op), String> {
-    let name = any(input, &["Op", "op", "F", "f", "Kind", "kind", "Type", "type"]);
-    let Some(word) = name.and_then(Edn::word) else {
-        return Err(format!(
-            "the input {} does not name its operation, and only the program that wrote it knows which one it is; write \
-             `Op` as a word, such as \"put\"",
-            brief(input)
-        ));
-    };
-    let function = Function::named(word).ok_or_else(|| {
-        format!("unknown operation `{}`; known are {}", brief(word), crate::function::names())
-    })?;
-    let mut arguments: Arguments = [None, None, None];
-    for (place, (field, kind)) in function.arguments().iter().enumerate() {
-        let capital = field[..1].to_uppercase() + &field[1..];
-        // What Go leaves out is the empty string.
-        let absent = || Some(if function.counts() { 1.into() } else { "".into() });
-        let value = any(input, &[field, &capital]).map_or_else(absent, Edn::value);
-        let value = value.filter(|value| kind.admits(value));
-        arguments[place] = Some(value.ok_or_else(|| {
-            format!("`{capital}` of `{}` must be {}, not {}", function.name(), kind.name(), brief(input))
-        })?);
-    }
-    let op = Op::new(function, arguments).expect("all arguments are there, of the right kinds");
-    Ok((function, op))
-}
-
-fn answer(function: Function, output: &Edn) -> Output {
-    let value = match output {
-        Edn::Map(_) => any(output, &["Value", "value", "Ok", "ok", "Output", "output"]).unwrap_or(&Edn::Nil),
-        other => other,
-    };
-    match value {
-        Edn::Bool(answer) if function.admits(&Output::Bool(*answer)).is_ok() => Output::Bool(*answer),
-        Edn::Scalar(Value::Number(sum)) if function.counts() => Output::Value((*sum).into()),
-        _ if !function.arguments().is_empty() => Output::Null,
-        // A set and a log are read as a whole, and a counter has a number.
-        Edn::Vector(found) => Output::Array(found.iter().filter_map(Edn::value).collect()),
-        value if function.is_read() => Output::Value(value.value().unwrap_or_else(|| "".into())),
-        value => Output::from(value.value()),
-    }
 }

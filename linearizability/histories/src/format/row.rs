@@ -4,6 +4,7 @@ use super::{
     csv::is_nothing,
     doubts::is_answered,
     edn::{Edn, brief},
+    fields::{Unread, is_acknowledgement, is_blank, is_error, is_failure, is_no, is_not_found},
     http::{self, Outcome},
     json::Json,
     recorder::Clients,
@@ -12,6 +13,7 @@ use super::{
 use crate::{
     HistoryError, Op, Operation, Output, Value,
     function::{Arguments, Function, Kind},
+    hash::FastSet,
 };
 
 /// The cells of a row; `None` where nothing stands.
@@ -27,6 +29,10 @@ pub(super) struct Row<'a> {
     pub(super) header: &'a Header,
     pub(super) cells: Cells,
     pub(super) values: Values,
+    /// The column with what reads found.
+    pub(super) found_in: Column,
+    /// The members of an object that are no columns, with their names.
+    pub(super) others: Vec<(String, String)>,
 }
 
 /// What the values of a table are, as all of its rows show.
@@ -68,10 +74,7 @@ impl Row<'_> {
     }
 
     fn incomplete(&self, lacks: &[Column]) -> HistoryError {
-        let name = |column: Column| {
-            let place = self.header.place(column);
-            place.map(|place| brief(&self.header.names[place])).unwrap_or_default()
-        };
+        let name = |column: Column| brief(self.header.name(column));
         let lacks = lacks.iter().map(|column| format!("no `{}`", name(*column))).collect::<Vec<_>>();
         let (line, lacks) = (self.line, lacks.join(" and "));
         match self.header.line {
@@ -81,6 +84,70 @@ impl Row<'_> {
             },
             None => HistoryError::part_of_operation(line, &lacks, &name(Column::Op)),
         }
+    }
+
+    /// Whether an operation finds a value, and is given none.
+    pub(super) fn only_finds(function: Function) -> bool {
+        function.arguments().is_empty() && function != Function::Delete
+    }
+
+    pub(super) fn unjudged(&self, column: Column) -> HistoryError {
+        let cell = |column| self.get(column).unwrap_or_default();
+        HistoryError::unjudged(self.line, self.header.name(column), cell(column), cell(Column::Op))
+    }
+
+    /// Refuses a row in which something that may change the verdict would not be read.
+    pub(super) fn check_unread(
+        &self,
+        function: Function,
+        outcome: &Outcome,
+        unread: &mut Unread,
+    ) -> Result<(), HistoryError> {
+        let is_taken = |column: Column| {
+            function.arguments().iter().any(|(field, _)| Column::named(field) == Some(column))
+                || column == Column::Version && function == Function::GetVersioned
+        };
+        let is_read = |place: usize| match self.header.columns[place] {
+            Some(column @ (Column::From | Column::To | Column::Amount | Column::Version)) => is_taken(column),
+            Some(Column::Value) if function == Function::Delete => false,
+            Some(column) => self.header.place(column) == Some(place),
+            None => self.header.names[place].is_empty(),
+        };
+        // Nothing more can be said against an operation of which nothing is known, and a read that failed changed nothing.
+        let is_moot = |name: &str| {
+            *outcome == Outcome::Unknown
+                && (function.is_read()
+                    || !matches!(Column::named(name), Some(Column::From | Column::Version)))
+        };
+        let places = (0..self.header.columns.len()).filter(|place| !is_read(*place));
+        let cells = places.filter_map(|place| Some((&*self.header.names[place], cell(&self.cells, place)?)));
+        let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
+        for (name, text) in cells.chain(self.others.iter().map(|(name, text)| (&**name, &**text))) {
+            let is_copy = |column| self.get(column) == Some(text) && Column::named(name) == Some(column);
+            if !(is_moot(name)
+                || is_copy(Column::Output)
+                || is_copy(Column::Value) && function != Function::Delete)
+            {
+                unread.check(self.line, operation, name, text)?;
+            }
+        }
+        let has_only_value =
+            self.get(Column::Output).is_none() && self.get(Column::Value).is_some_and(|it| !is_blank(it));
+        if Self::only_finds(function)
+            && self.found_in == Column::Output
+            && has_only_value
+            && *outcome == Outcome::Answered
+        {
+            let [value, output] =
+                [Column::Value, Column::Output].map(|column| brief(self.header.name(column)));
+            let reason = format!(
+                "this `{}` has a `{value}` and no `{output}`, where other rows have what they found; write that into one column, \
+                 and leave the other empty for reads",
+                function.name()
+            );
+            return Err(HistoryError::NoOperation { line: self.line, reason });
+        }
+        Ok(())
     }
 
     pub(super) fn operation(
@@ -170,9 +237,27 @@ impl Row<'_> {
     }
 
     /// What became of the operation. `codes` are the columns with HTTP codes. Whatever they say, the outcome is unknown if
-    /// another column says that the operation failed, or if it has no end.
-    pub(super) fn outcome(&self, function: Function, codes: &[Column]) -> Outcome {
-        if self.has_failed() || self.get(Column::End).is_none() {
+    /// another column says that the operation failed, or if it has no end. `written` are values that look like failures.
+    pub(super) fn outcome(&self, function: Function, codes: &[Column], written: &FastSet<&str>) -> Outcome {
+        let says = |column, what: fn(&str) -> bool| self.get(column).is_some_and(what);
+        // The column for answers may have words for what happened, beside the value.
+        let has_word = Self::only_finds(function) && self.found_in == Column::Value;
+        let is_flag = matches!(&*self.header.name(Column::Output).to_lowercase(), "found" | "exists");
+        let finds_nothing = says(Column::Error, is_not_found)
+            || says(Column::Status, is_not_found)
+            || has_word && (says(Column::Output, is_not_found) || is_flag && says(Column::Output, is_no));
+        let answer =
+            if has_word && self.get(Column::Output).is_none() { Column::Value } else { Column::Output };
+        let is_failed = self.get(answer).is_some_and(|cell| is_failure(cell) && !written.contains(cell))
+            || has_word && says(Column::Output, is_no);
+        if self.get(Column::End).is_none() {
+            return Outcome::Unknown;
+        } else if finds_nothing && Self::only_finds(function) {
+            return Outcome::AnsweredWith(Output::Null);
+        } else if self.has_failed()
+            || is_failed
+            || finds_nothing && function.is_silent() && function != Function::Delete
+        {
             return Outcome::Unknown;
         }
         let code = codes.iter().find_map(|column| http::number(self.get(*column)?));
@@ -181,13 +266,13 @@ impl Row<'_> {
 
     /// Whether a column says that something went wrong. A status that is a word, and none of those for an answer, is taken for an error:
     /// then the operation may have taken place, and a correct history is not accused.
-    fn has_failed(&self) -> bool {
+    pub(super) fn has_failed(&self) -> bool {
         let is_word = |cell: &str| http::number(cell).is_none() && cell.parse::<f64>().is_err();
         let is_failure =
             |column| self.get(column).is_some_and(|cell| is_word(cell) && !is_answered(&cell.to_lowercase()));
         [Column::Ok, Column::Status, Column::Code].into_iter().any(is_failure)
             || self.get(Column::Ok) == Some("0")
-            || self.get(Column::Error).is_some_and(|cell| !["false", "0"].contains(&&*cell.to_lowercase()))
+            || self.get(Column::Error).is_some_and(is_error)
     }
 
     fn output(&self, function: Function) -> Output {
@@ -195,27 +280,48 @@ impl Row<'_> {
         let takes_value = function.arguments().iter().any(|(field, _)| *field == "value")
             || function.counts()
             || function == Function::Cas && self.get(Column::To).is_none();
-        let answer = if has_column || takes_value { Column::Output } else { Column::Value };
+        let answer = match () {
+            () if Self::only_finds(function) => self.found_in,
+            () if has_column || takes_value || function == Function::Delete => Column::Output,
+            () => Column::Value,
+        };
         // A swap succeeded if its row says only that it went well, and so did a call on a lock.
         let succeeded = |cell| http::number(cell).is_some_and(|code| (200..=299).contains(&code));
         let says_so = || {
             let said = self.get(Column::Ok).or(self.get(Column::Status));
             said.or(self.get(Column::Code).filter(|cell| succeeded(cell))).is_some()
         };
-        let is_told = matches!(function, Function::Cas | Function::Acquire | Function::Release);
+        let is_told = matches!(
+            function,
+            Function::Cas
+                | Function::Acquire
+                | Function::Release
+                | Function::CasIfVersion
+                | Function::PutIfVersion
+        );
         let went_well = || (is_told && says_so()).then_some("true");
         let answer = self.get(answer).or_else(went_well);
+        if function == Function::GetVersioned
+            && let Some(found) = answer
+        {
+            return Output::Array(
+                [Some(found), self.get(Column::Version)].into_iter().flatten().map(value).collect(),
+            );
+        }
         // The number of a lock is its fence, and that of an addition may be the sum.
         let has_number = matches!(function, Function::Acquire | Function::Add);
         let whether = |answer: &str| {
             let is_told = function.admits(&Output::Bool(true)).is_ok();
-            yes_or_no(answer).filter(|_| is_told && !(has_number && value(answer) != answer.into()))
+            let is_done = (function == Function::PutIfVersion && is_acknowledgement(answer)).then_some(true);
+            yes_or_no(answer)
+                .or(is_done)
+                .filter(|_| is_told && !(has_number && value(answer) != answer.into()))
         };
         let list = |answer: &str| {
             let is_list = function == Function::Read && self.values == Values::Listed;
             serde_json::from_str::<Json>(answer).ok().filter(|json| is_list && matches!(json, Json::Array(_)))
         };
-        let output = match answer {
+        match answer {
             None => Output::Null,
             Some(answer) => match (whether(answer), list(answer)) {
                 (Some(whether), _) => Output::Bool(whether),
@@ -223,12 +329,6 @@ impl Row<'_> {
                 _ if function.finds_values() => Output::Value(self.datum(answer)),
                 _ => Output::Value(value(answer)),
             },
-        };
-        // What a write says besides that it took place, "ok" for one, is no answer.
-        if function.admits(&output).is_err() && function.admits(&Output::Null).is_ok() {
-            Output::Null
-        } else {
-            output
         }
     }
 }

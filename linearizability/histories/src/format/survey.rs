@@ -16,7 +16,7 @@ pub(super) enum Shape {
     Plain,
     /// A pair of a key and the value, by `jepsen.independent`.
     Independent,
-    /// The same, where the value is a pair of a version and the value proper, as in the tests of etcd. Versions are not judged.
+    /// The same, where the value is a pair of a version and the value proper, as in the tests of etcd.
     Versioned,
 }
 

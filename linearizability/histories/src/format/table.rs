@@ -24,6 +24,7 @@ use super::{
     csv::Csv,
     doubts::{self, recognise_status, refuse_doubtful_sums},
     edn::{self, brief},
+    fields::Unread,
     http::{self, Outcome},
     json::Objects,
     latency,
@@ -95,17 +96,25 @@ fn read_objects(mut builder: HistoryBuilder, text: &str, first: &str) -> Result<
         units: vec![None; Column::COUNT],
     };
     let mut meanings = FastMap::<String, Option<Meaning>>::default();
-    let mut rows = Vec::<(usize, Cells)>::new();
+    let (mut rows, mut all_others) = (Vec::<(usize, Cells)>::new(), Vec::new());
     for (line, text) in Objects::new(text) {
         let object = serde_json::from_str::<Object>(text).map_err(|error| no_object(line, text, &error))?;
         let mut row = [const { None::<(Meaning, String, serde_json::Value)> }; Column::COUNT];
+        let mut others = Vec::new();
         for (name, value) in object {
-            let meaning = meanings.entry(name.clone()).or_insert_with(|| Meaning::of(&name));
-            let Some(meaning) = *meaning else { continue };
-            let place = &mut row[meaning.column as usize];
-            if place.as_ref().is_none_or(|(other, ..)| other.rank <= meaning.rank) {
-                *place = Some((meaning, name, value));
-            }
+            let other = match *meanings.entry(name.clone()).or_insert_with(|| Meaning::of(&name)) {
+                Some(meaning)
+                    if row[meaning.column as usize]
+                        .as_ref()
+                        .is_none_or(|(other, ..)| other.rank <= meaning.rank) =>
+                {
+                    row[meaning.column as usize]
+                        .replace((meaning, name, value))
+                        .map(|(_, name, value)| (name, value))
+                }
+                _ => Some((name, value)),
+            };
+            others.extend(other.and_then(|(name, value)| Some((name, text_of(value)?))));
         }
         let has = |column: &Column| row[*column as usize].is_some();
         if !OF_OPERATIONS.iter().any(has) {
@@ -124,20 +133,27 @@ fn read_objects(mut builder: HistoryBuilder, text: &str, first: &str) -> Result<
                 return Err(HistoryError::Time { line, reason });
             }
             cells[place] = match value {
-                serde_json::Value::String(text) => Some(text),
-                serde_json::Value::Null => None,
                 // A fraction was rounded to 64 bits when it was parsed, and may have lost digits.
                 time if matches!(column, Column::Start | Column::End | Column::Latency) && time.is_f64() => {
                     Some(as_written(text, &name).unwrap_or_else(|| time.to_string()))
                 }
-                other => Some(other.to_string()),
+                other => text_of(other),
             };
         }
         rows.push((line, cells));
+        all_others.push(others);
     }
     header.prefer_end();
     header.check(first)?;
-    history(builder, header, rows)
+    history(builder, header, rows, all_others)
+}
+
+fn text_of(member: serde_json::Value) -> Option<String> {
+    match member {
+        serde_json::Value::String(text) => Some(text),
+        serde_json::Value::Null => None,
+        other => Some(other.to_string()),
+    }
 }
 
 /// The columns of which each is a sign that an object is an operation, or a part of one. Logs name clients and errors, too, and say
@@ -175,27 +191,43 @@ fn read_rows(mut builder: HistoryBuilder, text: &str) -> Result<History, History
     Header::new(Some(table.line), table.names.clone()).check(first)?;
     (0..table.titles(text)).for_each(|_| builder.leave_out());
     let rows = table.records()?;
-    history(builder, Header::new(Some(table.line), table.names), rows)
+    history(builder, Header::new(Some(table.line), table.names), rows, Vec::new())
 }
 
 fn history(
     mut builder: HistoryBuilder,
     mut header: Header,
     mut rows: Vec<(usize, Cells)>,
+    others: Vec<Vec<(String, String)>>,
 ) -> Result<History, HistoryError> {
     latency::add_ends(&mut header, &mut rows)?;
     recognise_status(&mut header.columns, &rows);
-    let row = |(line, cells)| Row { line, header: &header, cells, values: Values::Whole };
+    let mut others = others.into_iter();
+    let row = |(line, cells)| {
+        let others = others.next().unwrap_or_default();
+        Row { line, header: &header, cells, values: Values::Whole, found_in: Column::Output, others }
+    };
     let mut rows = rows.into_iter().map(row).collect::<Vec<_>>();
-    let values = doubts::values(&rows);
-    rows.iter_mut().for_each(|row| row.values = values);
+    let (values, found_in) = (doubts::values(&rows), doubts::found_in(&rows));
+    rows.iter_mut().for_each(|row| (row.values, row.found_in) = (values, found_in));
     let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
     let codes = [Column::Code, Column::Status].into_iter().filter(has_codes).collect::<Vec<_>>();
     let mut outcomes = Vec::with_capacity(rows.len());
+    let (written, mut unread) = (doubts::written_failures(&rows), Unread::default());
     for row in &rows {
         let function = row.function()?;
-        outcomes.push((function, row.outcome(function, &codes)));
+        let outcome = row.outcome(function, &codes, &written);
+        row.check_unread(function, &outcome, &mut unread)?;
+        outcomes.push((function, outcome));
     }
+    for column in [Column::Code, Column::Status].into_iter().filter(|_| codes.is_empty()) {
+        doubts::refuse_other_codes(&rows, column)?;
+    }
+    builder.answers_in(header.name(if header.place(Column::Output).is_some() {
+        Column::Output
+    } else {
+        Column::Value
+    }));
     refuse_doubtful_sums(&rows)?;
     let written = rows.iter().zip(&outcomes).flat_map(|(row, (_, outcome))| {
         let times = [row.get(Column::Start), row.end(outcome)];

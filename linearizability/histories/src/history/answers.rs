@@ -19,11 +19,11 @@ pub(crate) struct Failed {
 }
 
 impl History {
-    /// The line of an operation that would have put this value into the object with this key, but failed.
+    /// The lines of the operations that would have put this value into the object with this key, but failed.
     #[doc(hidden)]
-    pub fn failed_write(&self, key: Symbol, value: Symbol) -> Option<usize> {
-        let found = self.failed.iter().find(|failed| failed.key == key && failed.value == value);
-        found.map(|failed| failed.line as usize)
+    pub fn failed_writes(&self, key: Symbol, value: Symbol) -> impl Iterator<Item = u32> {
+        let found = self.failed.iter().filter(move |failed| failed.key == key && failed.value == value);
+        found.map(|failed| failed.line)
     }
 
     /// How answers were understood that nobody can have written as they stand in the file: that `(nil)` is no value, say.
@@ -81,7 +81,7 @@ impl HistoryBuilder {
                 answers.understand(interner, operation);
             }
         }
-        self.history.remarks = answers.remarks.into();
+        answers.remarks.into_iter().for_each(|remark| self.remark(remark));
     }
 }
 

@@ -22,7 +22,7 @@ pub struct HistoryBuilder {
     #[doc(hidden)]
     pub history: History,
     numbers: FastMap<u64, u32>,
-    chosen: Option<DataType>,
+    pub(crate) chosen: Option<DataType>,
     /// The data types that support all operations so far.
     #[doc(hidden)]
     pub types: DataTypes,
@@ -32,6 +32,8 @@ pub struct HistoryBuilder {
     pub(super) is_from_file: bool,
     /// What a register or a key holds at first, unless something else is said.
     pub(super) absent: Option<Value>,
+    /// What the file calls the field with the answers, if writes may have more than null there.
+    pub(super) answer_field: Option<String>,
 }
 
 impl Default for HistoryBuilder {
@@ -44,6 +46,7 @@ impl Default for HistoryBuilder {
             types_of_numbers: DataTypes::ALL,
             is_from_file: false,
             absent: None,
+            answer_field: None,
         }
     }
 }
@@ -95,11 +98,13 @@ impl HistoryBuilder {
         operation: Operation,
         name: impl Fn(u64) -> String,
     ) -> Result<(), HistoryError> {
-        let Operation { client, key, op, call, returned } = operation;
+        let Operation { client, key, op, call, mut returned } = operation;
         let function = op.function();
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
         }
+        let told =
+            returned.as_mut().map(|end| self.take_told(line, function, &mut end.output)).transpose()?;
         if let Some(Return { at, output }) = &returned {
             function.admits(output).map_err(|expected| HistoryError::WrongOutput {
                 line,
@@ -121,7 +126,7 @@ impl HistoryBuilder {
         let arguments = op.arguments().map(symbol);
         let (returned, answer) = match returned {
             None => (u64::MAX, Answer::Open),
-            Some(Return { at, output }) => (at, pack(interner, &output)),
+            Some(Return { at, output }) => (at, pack(interner, &told.flatten().unwrap_or(output))),
         };
         let class = Class { function, arguments, answer };
         self.history.operations.push(Packed { call, returned, client, key, line: line as u32, class });
@@ -176,6 +181,13 @@ impl HistoryBuilder {
         names.times = times.written;
     }
 
+    /// Notes how something was understood, unless that was said before.
+    pub(crate) fn remark(&mut self, remark: String) {
+        if !self.history.remarks.contains(&remark) {
+            Arc::make_mut(&mut self.history.remarks).push(remark);
+        }
+    }
+
     /// Counts a line of the file that is no operation.
     pub(crate) fn leave_out(&mut self) {
         self.history.left_out += 1;
@@ -214,6 +226,7 @@ impl HistoryBuilder {
     pub fn finish(mut self) -> Result<History, HistoryError> {
         let has_ties = self.check_clients();
         self.history.has_ties = has_ties.map_err(|error| error.dated(&self.history.names.times))?;
+        self.understand_writes()?;
         self.history.data_type = match self.chosen {
             Some(chosen) => chosen,
             None => self.guess()?,
@@ -287,7 +300,10 @@ impl HistoryBuilder {
                 })
             }
             [first, ..] => Ok(first),
-            [] => unreachable!("operations of no type were refused one by one"),
+            [] => {
+                let store = DataType::OF_STORES.into_iter().find(|store| self.types.contains(*store));
+                Ok(store.expect("operations of no type were refused one by one"))
+            }
         }
     }
 
@@ -298,7 +314,7 @@ impl HistoryBuilder {
             // A map of accounts, which are counted first.
             (Bank, Some(Value::Text(text))) if text.starts_with('{') => return Ok(()),
             (_, None)
-            | (Register | CasRegister | KeyValue, _)
+            | (Register | CasRegister | KeyValue | VersionedKeyValue, _)
             | (Bank, Some(Value::Number(0..)))
             | (Counter, Some(Value::Number(_))) => {
                 return Ok(());

@@ -191,6 +191,13 @@ impl Recorder {
         {
             return Err(bad(line, format!("`:f :{}` is not :txn", brief(other))));
         }
+        if let Some(key) = &event.key {
+            let reason = format!(
+                "the `key` {} of a transaction is not understood; write it before its operations, as in [key [[:r :x nil]]], or remove it",
+                brief(key)
+            );
+            return Err(bad(line, reason));
+        }
         let operations = match accesses(&event)? {
             None => None,
             Some(accesses) => Some(self.stores.operations(line, accesses)?),

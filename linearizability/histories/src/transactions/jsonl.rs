@@ -51,7 +51,9 @@ impl TransactionHistory {
 
 pub(super) fn is_recognised(text: &str) -> bool {
     let first = first_object(text);
-    first.starts_with('{') && first.contains("\"txn\"") && !first.contains("\"process\"")
+    // A value may be this word, too.
+    let has_member = first.split("\"txn\"").skip(1).any(|rest| rest.trim_start().starts_with(':'));
+    first.starts_with('{') && has_member && !first.contains("\"process\"")
 }
 
 pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {

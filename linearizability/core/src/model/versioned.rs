@@ -1,0 +1,52 @@
+//! One key of a store that counts its writes.
+use super::{KeyValue, Object};
+use crate::{Op, Output, Value};
+
+/// A key whose version starts with 0, and grows by 1 with each write.
+#[derive(Clone, Debug)]
+pub(crate) struct Versioned(pub(super) KeyValue);
+
+impl Object for Versioned {
+    type State = (Option<Value>, i64);
+
+    fn initial(&self) -> Self::State {
+        (self.0.initial(), 0)
+    }
+
+    fn apply(&self, state @ (held, current): &Self::State, op: &Op) -> Option<(Self::State, Output)> {
+        let (after, output) = match op {
+            Op::GetVersioned => {
+                let found = held.clone().map(|value| Output::Array(vec![value, (*current).into()]));
+                (held.clone(), found.unwrap_or(Output::Null))
+            }
+            Op::PutIfVersion { version, .. } | Op::CasIfVersion { version, .. } if version != current => {
+                return Some((state.clone(), Output::Bool(false)));
+            }
+            Op::PutIfVersion { value, .. } => (Some(value.clone()), Output::Bool(true)),
+            Op::CasIfVersion { from, to, .. } => self.0.apply(held, &Op::cas(from.clone(), to.clone()))?,
+            plain => self.0.apply(held, plain)?,
+        };
+        let writes = i64::from(!self.is_read_only(op, Some(&output)));
+        Some(((after, current + writes), output))
+    }
+
+    fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
+        let (after, answer) = self.apply(state, op)?;
+        let fits = match (op, output) {
+            (_, None) | (Op::PutIfVersion { .. }, Some(Output::Null)) => true,
+            (Op::PutIfVersion { .. }, Some(Output::Value(found))) => {
+                answer == Output::Bool(false) && *found == state.1.into()
+            }
+            (_, Some(output)) => *output == answer,
+        };
+        fits.then_some(after)
+    }
+
+    fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
+        op.function().is_read() || output == Some(&Output::Bool(false))
+    }
+
+    fn describe(&self, (held, version): &Self::State) -> String {
+        format!("{} with version {version}", self.0.describe(held))
+    }
+}

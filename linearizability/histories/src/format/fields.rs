@@ -1,0 +1,178 @@
+//! Fields that no operation takes, and the words in fields that say how an operation went.
+//!
+//! Files have many fields that make no difference, such as the host. Those are ignored and listed. A field is refused if its name and
+//! what it holds suggest a condition, an expiry, an outcome, an answer, or a part of the key.
+use super::{
+    answers::is_nothing,
+    columns::{Column, letters},
+    doubts::is_answered,
+    http,
+};
+use crate::{HistoryError, hash::FastMap};
+
+/// Whether a field holds what programs write where they have nothing to say.
+pub(crate) fn is_zero(text: &str) -> bool {
+    ["0", "0.0", "-1"].contains(&text) || is_empty(text)
+}
+
+fn is_empty(text: &str) -> bool {
+    is_nothing(text) && !is_not_found(text)
+}
+
+/// Whether a field is zero, or a flag that is not set.
+pub(super) fn is_blank(text: &str) -> bool {
+    is_zero(text) || is_no(text)
+}
+
+pub(super) fn is_no(text: &str) -> bool {
+    ["false", "no"].iter().any(|no| text.eq_ignore_ascii_case(no))
+}
+
+/// Whether a text says that a key does not exist.
+pub(super) fn is_not_found(text: &str) -> bool {
+    let word = letters(text);
+    word == "miss"
+        || ["notfound", "nokey", "nosuchkey", "notexist"].iter().any(|end| word.contains(end))
+            && is_nothing(text)
+}
+
+/// Whether a text says that an operation took place, and no more.
+pub(crate) fn is_acknowledgement(text: &str) -> bool {
+    let word = letters(text);
+    is_answered(&word) && !is_not_found(text)
+        || ["ack", "stored", "putok", "writeok", "void"].contains(&&*word)
+        || ["", "-", "{}"].contains(&text)
+}
+
+/// Whether a text says that something went wrong.
+pub(super) fn is_failure(text: &str) -> bool {
+    let word = letters(text);
+    let is_named = ["fail", "failed", "failure", "info", "unknown", "unavailable", "errmaybe"]
+        .contains(&&*word)
+        || ["error", "timeout", "timedout", "exception"]
+            .iter()
+            .any(|it| word.starts_with(it) || word.ends_with(it));
+    is_named && !is_nothing(text)
+}
+
+/// Whether a field for errors holds one.
+pub(super) fn is_error(text: &str) -> bool {
+    !is_acknowledgement(text) && !is_no(text) && text != "0" && !is_empty(text)
+}
+
+/// When a field that is not read may change the verdict.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Matters {
+    Never,
+    /// A version, which may be 0.
+    IfNumber,
+    /// A condition, or an expiry.
+    IfSet,
+    /// An answer, or an error.
+    UnlessDone,
+    /// A flag for a failure.
+    IfTrue,
+    /// A flag for a success.
+    IfFalse,
+    /// A word or a code for the outcome.
+    IfFailure,
+    /// It says where a key lives.
+    IfKeyHasSeveral,
+}
+
+/// The names of fields that matter, apart from those of columns.
+#[rustfmt::skip]
+const NAMES: [(Matters, &[&str]); 7] = [
+    (Matters::IfNumber, &["ver", "rev", "revision", "modrevision", "ifversion", "prevversion", "newversion", "previndex", "fence"]),
+    (Matters::IfSet, &[
+        "ttl", "ttlms", "ttls", "expires", "expiry", "expiresat", "lease", "leaseid", "etag", "ifmatch", "ifnonematch", "ifabsent",
+        "ifexists", "ifnotexists", "createifnotexists", "nx", "xx", "condition", "compare", "prev", "prevvalue", "previousvalue",
+        "prevexist", "oldval", "priority",
+    ]),
+    (Matters::UnlessDone, &["ret", "retval", "res", "resp", "out", "got", "observed", "readvalue", "valueread", "returnedvalue", "errmsg", "errorcode", "errno", "rc"]),
+    (Matters::IfTrue, &["failed", "timeout", "timedout", "unknown", "aborted", "cancelled", "indeterminate", "pending", "maybe"]),
+    (Matters::IfFalse, &["applied", "swapped", "succeeded", "successful", "committed", "acked", "acknowledged", "existed"]),
+    (Matters::IfFailure, &["type", "kind", "state"]),
+    (Matters::IfKeyHasSeveral, &["namespace", "bucket", "table", "collection", "queue", "topic", "lock"]),
+];
+
+impl Matters {
+    fn of(name: &str) -> Matters {
+        match Column::named(name) {
+            Some(Column::Version) => Matters::IfNumber,
+            Some(Column::From | Column::To | Column::Amount | Column::Value) => Matters::IfSet,
+            Some(Column::Output | Column::Error) => Matters::UnlessDone,
+            Some(Column::Ok) => Matters::IfFalse,
+            Some(Column::Status | Column::Code) => Matters::IfFailure,
+            Some(Column::Key) => Matters::IfKeyHasSeveral,
+            _ => {
+                let name = letters(name);
+                NAMES
+                    .iter()
+                    .find(|(_, names)| names.contains(&&*name))
+                    .map_or(Matters::Never, |(matters, _)| *matters)
+            }
+        }
+    }
+}
+
+/// Looks at the fields that a reader does not read.
+#[derive(Default)]
+pub(crate) struct Unread {
+    names: FastMap<String, Matters>,
+    /// Where each key lives, by the name of the field that says so, and the key.
+    homes: FastMap<(String, String), String>,
+}
+
+impl Unread {
+    /// Refuses a field that may change the verdict. It belongs to an operation of this name on this key.
+    pub(super) fn check(
+        &mut self,
+        line: usize,
+        [function, key]: [&str; 2],
+        name: &str,
+        text: &str,
+    ) -> Result<(), HistoryError> {
+        let matters = match self.names.get(name) {
+            Some(known) => *known,
+            None => *self.names.entry(name.to_owned()).or_insert(Matters::of(name)),
+        };
+        let is_bad_code = || http::number(text).is_some_and(|code| (300..600).contains(&code) && code != 404);
+        let may_change_verdict = match matters {
+            Matters::Never => false,
+            Matters::IfNumber => text.parse::<u64>().is_ok(),
+            Matters::IfSet => !is_blank(text),
+            Matters::UnlessDone => is_error(text),
+            Matters::IfTrue => ["true", "yes", "1"].contains(&&*text.to_lowercase()),
+            Matters::IfFalse => is_no(text) || text == "0",
+            Matters::IfFailure => is_failure(text) || is_no(text) || is_bad_code(),
+            Matters::IfKeyHasSeveral => {
+                self.homes.entry((name.to_owned(), key.to_owned())).or_insert_with(|| text.to_owned()) != text
+            }
+        };
+        if may_change_verdict { Err(HistoryError::unjudged(line, name, text, function)) } else { Ok(()) }
+    }
+
+    /// The names of all fields that were seen, in their order.
+    pub(super) fn names(&self) -> Vec<&str> {
+        let mut names = self.names.keys().map(String::as_str).collect::<Vec<_>>();
+        names.sort_unstable();
+        names
+    }
+}
+
+/// How to write down what a field of this name may mean.
+pub(crate) fn remedy(name: &str) -> &'static str {
+    match Matters::of(name) {
+        Matters::IfNumber => {
+            "versions are judged of `put-if-version` and `get-versioned`, in a field `version`"
+        }
+        Matters::IfSet => {
+            "a write with a condition is a `cas`, and one that answers the old value a `get-and-set`"
+        }
+        Matters::IfKeyHasSeveral => "make it a part of the key",
+        _ => {
+            "say in a field `error` that an operation may have failed, and leave out one that certainly had no effect"
+        }
+    }
+}

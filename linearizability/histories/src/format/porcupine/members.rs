@@ -1,0 +1,291 @@
+//! The members of an input and an output. They are what the recording program's model looked at, so each is judged or refused.
+//!
+//! Go writes every member of a struct, so one that is zero, empty or false says nothing by itself. It may also leave such a member out.
+//!
+//! The labs of MIT 6.5840 number their operations, and give each put a `Version`. An `Err` of `ErrMaybe` says that the put was tried,
+//! and took place if the version was right.
+use super::{Call, any};
+use crate::{
+    HistoryBuilder, HistoryError, Op, Output, Value,
+    format::{
+        columns::{Column, letters},
+        edn::{Edn, brief},
+        fields::{is_acknowledgement, is_blank, is_error, is_not_found},
+        jepsen::member,
+    },
+    function::{Arguments, Function},
+    hash::FastSet,
+};
+
+const NAME: &[&str] = &["Op", "op", "F", "f", "Kind", "kind", "Type", "type"];
+const VALUE: &[&str] = &["Value", "value", "Val", "val", "Output", "output", "Result", "result"];
+const VERSION: &[&str] = &["Version", "version"];
+const ERROR: &[&str] = &["Err", "err", "Error", "error"];
+const OK: &[&str] = &["Ok", "ok", "OK", "Success", "success", "Swapped", "swapped"];
+const FOUND: &[&str] = &["Found", "found", "Exists", "exists"];
+/// Members that say who asked, and where.
+const LABELS: [&str; 10] =
+    ["id", "opid", "requestid", "reqid", "seq", "seqnum", "node", "nodeid", "server", "serverid"];
+
+/// What the members mean in this file, as all of its operations show.
+#[derive(Default)]
+pub(super) struct Habits {
+    has_versions: bool,
+    has_errors: bool,
+    /// The flags that are true for some operation of this function, so that false says something, too.
+    flags: FastSet<(Function, &'static str)>,
+}
+
+impl Habits {
+    /// Whether there may be anything to learn from this text.
+    pub(super) fn may_be_in(text: &str) -> bool {
+        ["true", "ersion\""].iter().any(|word| text.contains(word))
+    }
+
+    pub(super) fn learn(&mut self, Call { input, output, .. }: &Call) {
+        self.has_versions |= any(input, VERSION).is_some();
+        self.has_errors |= any(output, ERROR).is_some();
+        let Some(function) = any(input, NAME).and_then(Edn::word).and_then(Function::named) else { return };
+        let is_set = |names: &&[&str]| any(output, names) == Some(&Edn::Bool(true));
+        self.flags.extend([OK, FOUND].into_iter().filter(is_set).map(|names| (function, names[0])));
+    }
+
+    /// The key, what was asked, and the answer unless nobody knows what became of it.
+    pub(super) fn operation(
+        &self,
+        call: &Call,
+        builder: &mut HistoryBuilder,
+    ) -> Result<(Option<Value>, Op, Option<Output>), HistoryError> {
+        let is_lab = self.has_versions && self.has_errors;
+        let mut input =
+            Members { form: &call.input, read: Vec::new(), line: call.line, function: Function::Read };
+        let (key, op) = input.op(is_lab)?;
+        input.refuse_others()?;
+        if call.returned.is_none() {
+            return Ok((key, op, None));
+        }
+        let mut output = Members { form: &call.output, read: Vec::new(), ..input };
+        let (op, answer) = if is_lab { output.of_lab(op)? } else { (op, output.answer(self, builder)?) };
+        if answer.is_some() {
+            output.refuse_others()?;
+        }
+        Ok((key, op, answer))
+    }
+}
+
+/// An input or an output, and which of its members were read.
+struct Members<'a> {
+    form: &'a Edn,
+    read: Vec<&'a Edn>,
+    line: usize,
+    function: Function,
+}
+
+impl<'a> Members<'a> {
+    fn mark(&mut self, member: Option<&'a Edn>) -> Option<&'a Edn> {
+        self.read.extend(member);
+        member.filter(|member| **member != Edn::Nil)
+    }
+
+    fn take(&mut self, names: &[&str]) -> Option<&'a Edn> {
+        self.mark(any(self.form, names))
+    }
+
+    fn name(&self, member: &Edn) -> &'a str {
+        let found = self.form.entries().iter().find(|(_, entry)| std::ptr::eq(entry, member));
+        found.and_then(|(name, _)| name.word()).unwrap_or("Output")
+    }
+
+    fn unjudged(&self, member: &Edn) -> HistoryError {
+        HistoryError::unjudged(self.line, self.name(member), member, self.function.name())
+    }
+
+    fn refuse_others(&self) -> Result<(), HistoryError> {
+        let is_harmless = |(name, member): &(Edn, Edn)| {
+            let (name, text) = (name.text(), member.text());
+            self.read.iter().any(|read| std::ptr::eq(*read, member))
+                || is_blank(&text)
+                || LABELS.contains(&&*letters(&name))
+                || Column::named(&name).is_some_and(|column| {
+                    column == Column::Client || member.word().is_some_and(is_acknowledgement)
+                })
+        };
+        let other = self.form.entries().iter().find(|entry| !is_harmless(entry));
+        other.map_or(Ok(()), |(_, member)| Err(self.unjudged(member)))
+    }
+
+    fn op(&mut self, is_lab: bool) -> Result<(Option<Value>, Op), HistoryError> {
+        let (line, input) = (self.line, self.form);
+        let bad = |reason| HistoryError::Log { line, reason };
+        let word = match self.take(NAME) {
+            Some(Edn::Scalar(Value::Number(0))) | None if is_lab => Some("get"),
+            Some(Edn::Scalar(Value::Number(1))) if is_lab => Some("put"),
+            name => name.and_then(Edn::word),
+        };
+        let word = word.ok_or_else(|| {
+            bad(format!(
+                "the input {} does not name its operation, and only the program that wrote it knows which one it is; write \
+                 `Op` as a word, such as \"put\"",
+                brief(input)
+            ))
+        })?;
+        let unknown =
+            || bad(format!("unknown operation `{}`; known are {}", brief(word), crate::function::names()));
+        self.function = Function::named(word).ok_or_else(unknown)?;
+        let function = match self.function {
+            Function::Put | Function::Write if is_lab => Function::PutIfVersion,
+            function => function,
+        };
+        let mut arguments: Arguments = [None, None, None];
+        for (place, (field, kind)) in function.arguments().iter().enumerate() {
+            let mut given = self.mark(member(input, field));
+            if function.counts() && given.is_none() {
+                let value = self.mark(member(input, "value"));
+                given = value.filter(|value| value.text().parse::<i64>().is_ok_and(|amount| amount != 0));
+            }
+            let absent = || match *field {
+                "version" => Some(0.into()),
+                _ => Some(if function.counts() { 1.into() } else { "".into() }),
+            };
+            let value = given.map_or_else(absent, Edn::value).filter(|value| kind.admits(value));
+            arguments[place] = Some(value.ok_or_else(|| {
+                let capital = field[..1].to_uppercase() + &field[1..];
+                bad(format!(
+                    "`{capital}` of `{}` must be {}, not {}",
+                    self.function.name(),
+                    kind.name(),
+                    brief(input)
+                ))
+            })?);
+        }
+        if function.arguments().is_empty() && function != Function::Delete {
+            // Generators make up a value for every operation.
+            self.mark(member(input, "value"));
+        }
+        let key = self.mark(member(input, "key")).and_then(Edn::value);
+        Ok((key, Op::new(function, arguments).expect("all arguments are there, of the right kinds")))
+    }
+
+    fn answer(
+        &mut self,
+        habits: &Habits,
+        builder: &mut HistoryBuilder,
+    ) -> Result<Option<Output>, HistoryError> {
+        let function = self.function;
+        let [error, mut ok, found] = [ERROR, OK, FOUND].map(|names| self.take(names));
+        let value = match self.form {
+            Edn::Map(_) => self.take(VALUE).or_else(|| ok.take_if(|ok| !matches!(ok, Edn::Bool(_)))),
+            other => Some(other),
+        };
+        // Go writes most errors as `{}`.
+        let error = error.filter(|error| matches!(error, Edn::Map(_)) || is_error(&error.text()));
+        let is_absent = error.is_some_and(|error| is_not_found(&error.text())) && function.finds_values();
+        if let Some(error) = error.filter(|error| letters(&error.text()) == "errversion") {
+            return Err(self.unjudged(error));
+        }
+        if let Some(error) = error.filter(|_| !is_absent) {
+            builder.remark(format!(
+                "an operation with an error in `{}` may have taken place or not",
+                self.name(error)
+            ));
+            return Ok(None);
+        }
+        if self.take(&["Unknown", "unknown"]) == Some(&Edn::Bool(true)) {
+            return Ok(None);
+        }
+        if let Some(other) = [ok, found].into_iter().flatten().find(|flag| !matches!(flag, Edn::Bool(_))) {
+            return Err(self.unjudged(other));
+        }
+        let said = value.filter(|value| !is_blank(&value.text()));
+        let is_denied = |flag: &&Edn, names: &[&'static str]| {
+            **flag == Edn::Bool(false) && habits.flags.contains(&(function, names[0]))
+        };
+        let denied = ok.filter(|flag| is_denied(flag, OK)).or(found.filter(|flag| is_denied(flag, FOUND)));
+        if function.admits(&Output::Bool(true)).is_ok() {
+            // Where null is an answer, a flag that is never true may belong to other operations.
+            let is_meant = |flag: &&Edn| {
+                **flag == Edn::Bool(true) || denied.is_some() || function.admits(&Output::Null).is_err()
+            };
+            let flag =
+                if function == Function::Contains { found.or(ok) } else { ok.or(found) }.filter(is_meant);
+            let is_done = flag.map(|flag| *flag == Edn::Bool(true));
+            let has_number = matches!(function, Function::Acquire | Function::Add);
+            return Ok(Some(match (value, said, is_done) {
+                (Some(Edn::Bool(done)), ..) if found.is_none() => {
+                    Output::Bool(*done && is_done != Some(false))
+                }
+                (_, Some(Edn::Scalar(number @ Value::Number(_))), None | Some(true)) if has_number => {
+                    Output::Value(number.clone())
+                }
+                (_, Some(other), _) if !is_acknowledgement(&other.text()) => return Err(self.unjudged(other)),
+                (.., is_done) => is_done.map_or(Output::Null, Output::Bool),
+            }));
+        }
+        if let Some(flag) = denied {
+            if !function.finds_values() || said.is_some() {
+                return Err(self.unjudged(flag));
+            }
+            builder
+                .remark(format!("`{}` of false counts as no value, and not as a failure", self.name(flag)));
+        }
+        let value = value.filter(|_| !is_absent && denied.is_none());
+        if let Some(value) = value {
+            builder.answers_in(self.name(value));
+        }
+        Ok(Some(match value.unwrap_or(&Edn::Nil) {
+            Edn::Scalar(Value::Number(sum)) if function.counts() => Output::Value((*sum).into()),
+            // A set and a log are read as a whole, and a counter has a number.
+            Edn::Vector(found) if function.arguments().is_empty() => {
+                Output::Array(found.iter().filter_map(Edn::value).collect())
+            }
+            value if function.is_read() || function == Function::GetAndSet => {
+                Output::Value(value.value().unwrap_or_else(|| "".into()))
+            }
+            value if function.finds_values() || matches!(function, Function::Put | Function::Write) => {
+                Output::from(value.value())
+            }
+            Edn::Bool(false) => Output::Bool(false),
+            _ => Output::from(said.and_then(Edn::value)),
+        }))
+    }
+
+    /// The answer of a get or a put of the labs.
+    fn of_lab(&mut self, op: Op) -> Result<(Op, Option<Output>), HistoryError> {
+        let error = self.take(ERROR);
+        let word = error.map(Edn::text).unwrap_or_default();
+        let version = any(self.form, VERSION);
+        let output = match op {
+            Op::PutIfVersion { version: asked, .. } => match &*word {
+                "ErrVersion" => Output::Bool(false),
+                "ErrNoKey" => Output::Value(0.into()),
+                "ErrMaybe" => Output::Null,
+                word if is_acknowledgement(word) => {
+                    self.mark(version.filter(|told| told.value() == asked.checked_add(1).map(Value::from)));
+                    Output::Bool(true)
+                }
+                _ => return Ok((op, None)),
+            },
+            Op::Get | Op::Read if word == "ErrNoKey" => return Ok((Op::GetVersioned, Some(Output::Null))),
+            Op::Get | Op::Read if is_acknowledgement(&word) => {
+                let value = self.take(VALUE).and_then(Edn::value).unwrap_or_else(|| "".into());
+                let version = self.mark(version).and_then(Edn::value);
+                return Ok(match version {
+                    None | Some(Value::Number(0)) if value == "".into() => {
+                        (Op::GetVersioned, Some(Output::Null))
+                    }
+                    None => (op, Some(Output::Value(value))),
+                    Some(version) => (Op::GetVersioned, Some(Output::Array(vec![value, version]))),
+                });
+            }
+            Op::Get | Op::Read => return Ok((op, None)),
+            _ => {
+                let reason = format!(
+                    "a store with `Version` and `Err` has `get` and `put`, and no `{}`; remove `Version`, or this operation",
+                    op.name()
+                );
+                return Err(HistoryError::NoOperation { line: self.line, reason });
+            }
+        };
+        Ok((op, Some(output)))
+    }
+}

@@ -1,0 +1,117 @@
+//! What a file has as the answer of a write: an acknowledgement, the value that was written, or the value that was there before.
+//!
+//! One write alone does not tell these apart, so the answers of all writes are looked at together.
+use std::sync::Arc;
+
+use super::{Answer, HistoryBuilder, Packed};
+use crate::{
+    HistoryError, Output, Value,
+    format::{
+        answers::{is_nothing, meant},
+        edn::brief,
+        fields::{is_acknowledgement, is_zero},
+    },
+    function::Function,
+    hash::FastSet,
+    symbol::Symbol,
+};
+
+impl HistoryBuilder {
+    /// Answers stand in the field of this name, which need not be null for a write.
+    pub(crate) fn answers_in(&mut self, field: &str) {
+        if self.answer_field.as_deref() != Some(field) {
+            self.answer_field = Some(field.to_owned());
+        }
+    }
+
+    /// Replaces by null an answer that the operation does not have, if it may mean that. Returns the answer of a write, which
+    /// [`Self::understand_writes`] looks at later.
+    pub(super) fn take_told(
+        &self,
+        line: usize,
+        function: Function,
+        output: &mut Output,
+    ) -> Result<Option<Output>, HistoryError> {
+        let is_surplus = function.admits(output).is_err() && function.admits(&Output::Null).is_ok();
+        let Some(field) = self.answer_field.as_ref().filter(|_| is_surplus) else { return Ok(None) };
+        let told = match std::mem::replace(output, Output::Null) {
+            Output::Value(value) => value,
+            other => other.to_string().into(),
+        };
+        if matches!(function, Function::Write | Function::Put) {
+            Ok(Some(Output::Value(told)))
+        } else if !function.is_read() && is_acknowledgement(&told.characters()) {
+            Ok(None)
+        } else {
+            Err(HistoryError::unjudged(line, field, &told, function.name()))
+        }
+    }
+
+    /// Makes each write a `get-and-set` if writes answer with the old value, and forgets their answers if these say nothing.
+    pub(super) fn understand_writes(&mut self) -> Result<(), HistoryError> {
+        let is_write = |operation: &Packed| {
+            matches!(operation.class.function, Function::Write | Function::Put) && !operation.is_open()
+        };
+        let Some(field) = self.answer_field.as_deref().map(brief) else { return Ok(()) };
+        let (interner, operations) = (&self.history.interner, &self.history.operations);
+        let answers =
+            operations.iter().filter(|write| is_write(write)).map(|write| match write.class.answer {
+                Answer::Value(told) => (write, told, interner.value(told).map(|told| told.characters())),
+                _ => unreachable!("a write is answered with a value, or with null"),
+            });
+        let told = || answers.clone().filter_map(|(write, told, text)| Some((write, told, text?)));
+        let Some((first, first_told, first_text)) = told().next() else { return Ok(()) };
+        let is_echo = |write: &Packed, told: Symbol| write.class.arguments[0] == told;
+        // Return codes, and counts of rows.
+        let is_code = is_zero(&first_text) || ["1", "200", "201", "204"].contains(&&*first_text);
+        let says_nothing = told().all(|(.., text)| is_acknowledgement(&text))
+            || answers.clone().all(|(write, told, _)| is_echo(write, told))
+            || is_code && answers.clone().all(|(_, told, _)| told == first_told);
+        let initial = self.history.initial.clone().or_else(|| self.absent.clone());
+        if !says_nothing {
+            let written = operations.iter().filter_map(|it| Some((it.key, it.class.put()?)));
+            let written = written.collect::<FastSet<_>>();
+            let is_written = |key: Symbol, told: Symbol| {
+                let is_put =
+                    |value: &Value| interner.known(value).is_some_and(|it| written.contains(&(key, it)));
+                interner
+                    .value(told)
+                    .is_some_and(|told| is_put(&told) || meant(&told, false, is_put).is_some())
+            };
+            let is_start =
+                |text: &str| is_nothing(text) || initial.as_ref().is_some_and(|it| it.characters() == text);
+            let strange =
+                told().filter(|(write, told, text)| !is_written(write.key, *told) && !is_start(text));
+            let strange = strange.min_by_key(|(.., text)| is_acknowledgement(text));
+            // Some write must have been the first, and echoes alone prove nothing.
+            let is_plausible = answers.clone().any(|(.., text)| text.is_none_or(|text| is_start(&text)))
+                && told().any(|(write, told, _)| !is_echo(write, told));
+            if let Some((write, _, text)) =
+                strange.or((!is_plausible).then_some((first, first_told, first_text)))
+            {
+                let (name, text) = (write.class.function.name(), brief(text));
+                let reason = format!(
+                    "`{name}` is answered `{text}` in `{field}`, and nobody can tell what that says; if it is the value that was \
+                     there before, call the operation `get-and-set`; if the write may have failed, say so in a field `error`; \
+                     otherwise leave `{field}` empty for writes"
+                );
+                return Err(HistoryError::NoOperation { line: write.line as usize, reason });
+            }
+            self.remark(format!("`{field}` of a write counts as the value that was there before"));
+        } else if is_code && initial.is_some_and(|it| it.characters() == first_text && !first_text.is_empty())
+        {
+            self.remark(format!("`{field}` of each write is {first_text}, which counts as a return code, and not as the old value"));
+        }
+        let symbol = |absent: &Value| Arc::make_mut(&mut self.history.interner).symbol(absent);
+        let nothing = self.absent.as_ref().filter(|_| !says_nothing).map_or(Symbol::NONE, symbol);
+        for Packed { class, .. } in self.history.operations.iter_mut().filter(|it| is_write(it)) {
+            if says_nothing || class.answer == Answer::Value(Symbol::NONE) {
+                class.answer = Answer::Value(nothing);
+            }
+            if !says_nothing {
+                class.function = Function::GetAndSet;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,196 @@
+//! A field that may change the verdict is judged, or the file is refused with its name.
+use synod_linearizability::{History, ReadOptions, transactions::TransactionHistory};
+
+use crate::expect;
+
+/// A table of one client on the key `x`. Rows are separated by `;`, and have the operation and then these columns.
+#[track_caller]
+fn table(columns: &str, rows: &str, expected: &str) {
+    let rows = rows
+        .split(';')
+        .enumerate()
+        .map(|(place, row)| format!("1,x,{},{},{}\n", 2 * place, 2 * place + 1, row.trim()));
+    let text = format!("client,key,start,end,op,{columns}\n{}", rows.collect::<String>());
+    expect(&text, expected);
+    // The same rows as JSON.
+    let names = text.lines().next().expect("a header").split(',');
+    let object = |row: &str| {
+        let members = names.clone().zip(row.split(',')).map(|(name, cell)| match cell {
+            "" => format!("\"{name}\":null"),
+            cell => format!("\"{name}\":\"{cell}\""),
+        });
+        format!("{{{}}}\n", members.collect::<Vec<_>>().join(","))
+    };
+    expect(&text.lines().skip(1).map(object).collect::<String>(), expected);
+}
+
+#[test]
+fn a_put_may_answer_the_old_value() {
+    table("value,output", "put,4,; put,7,4; get,,7", "✓");
+    table("value,output", "put,4,; put,7,4; put,8,4", "✗");
+    table("value,output", "put,4,(nil); put,7,4; put,8,", "✗");
+    table("value,output", "put,4,; put,7,4.0; put,8,4.0", "✗");
+    table("value,output", "getset,4,; getset,7,9", "✗");
+    // These may be revisions, or lengths.
+    table("value,output", "put,4,; put,7,9", "`put` is answered `9` in `output`, and nobody can tell");
+    table("value,result", "put,2,1; put,1,2", "call the operation `get-and-set`");
+    for [one, two] in [["4", "7"], ["OK", "OK"], ["true", ""], ["0", "0"], ["1", "1"], ["200", "200"]] {
+        table("value,output", &format!("put,4,{one}; put,7,{two}; get,,7"), "✓");
+        table("value,output", &format!("put,4,{one}; put,7,{two}; get,,4"), "✗");
+    }
+}
+
+#[test]
+fn an_answer_may_be_a_failure() {
+    for found in ["1", "2"] {
+        table("value,result", &format!("put,1,OK; put,2,timeout; get,,{found}"), "✓");
+    }
+    table("value,result", "put,1,OK; get,,TimeoutError", "✓");
+    table("value,result", "put,timeout,OK; put,1,OK; get,,timeout", "✗");
+    table("value,status", "put,1,not found; get,,ok", "✓");
+    table("value,output", "enq,1,true; enq,2,false", "`output` of this `enq` is \"false\"");
+    table("value,output", "put,1,true; put,2,false", "`put` is answered `false` in `output`");
+    table("value,output", "put,1,; delete,,0", "`output` of this `delete` is 0");
+    table("value,output", "append,a,; append,b,a", "`output` of this `append` is \"a\"");
+    table("value,code", "put,1,14; get,,0", "`code` of this `put` is 14");
+}
+
+#[test]
+fn an_error_may_be_none_or_say_that_nothing_was_found() {
+    table("value,error", "put,1,<nil>; get,2,<nil>", "✗");
+    table("value,err", "put,1,OK; get,,ErrNoKey", "✗");
+    table("value,error", "get,,key not found; put,1,", "✓");
+}
+
+#[test]
+fn a_read_may_have_its_value_beside_a_column_for_answers() {
+    table("value,from,to,result", "put,1,,,; cas,,1,2,true; get,2,,,", "✓");
+    table("value,from,to,result", "put,1,,,; cas,,1,2,true; get,1,,,ok", "✗");
+    table("value,found", "get,0,false; put,1,; get,1,true", "✓");
+    table("value,found", "put,1,; get,1,true; get,0,false", "✗");
+    table("value,output", "put,1,; get,,1; get,2,", "this `get` has a `value` and no `output`");
+}
+
+#[test]
+fn a_column_that_may_matter_is_refused() {
+    let columns = [
+        ("version", "0"),
+        ("expected", "3"),
+        ("ttl", "30"),
+        ("timed_out", "true"),
+        ("applied", "false"),
+        ("type", "fail"),
+        ("retval", "7"),
+    ];
+    for (name, cell) in columns {
+        table(
+            &format!("value,{name}"),
+            &format!("put,1,{cell}"),
+            &format!("`{name}` of this `put` is {cell}, which may"),
+        );
+    }
+    table("value,error,exception", "put,1,,Refused", "`exception` of this `put` is Refused");
+    table("value,bucket", "put,1,a; get,,b", "make it a part of the key");
+    table("value", "put,1; delete,2", "`value` of this `delete` is 2");
+    table("value,version,ttl,timeout,bucket,host", "put,1,1.2.3,0,5000,a,b; get,2,1.2.3,0,5000,a,c", "✗");
+}
+
+/// Porcupine's operations of one client on the key `x`, one after the other.
+pub(crate) fn porcupine(operations: &[(&str, &str)]) -> String {
+    let line = |(place, (input, output)): (usize, &(&str, &str))| {
+        let (call, end) = (2 * place, 2 * place + 1);
+        format!(
+            "{{'ClientId':0,'Input':{{'Key':'x',{input}}},'Call':{call},'Output':{{{output}}},'Return':{end}}}\n"
+        )
+    };
+    operations.iter().enumerate().map(line).collect::<String>().replace('\'', "\"")
+}
+
+#[test]
+fn each_member_of_porcupine_is_judged_or_refused() {
+    let check = |operations: &[(&str, &str)], expected| expect(&porcupine(operations), expected);
+    let [a, b, get] = ["'Op':'put','Value':'a'", "'Op':'put','Value':'b'", "'Op':'get'"];
+    let [found_a, found_b] = [(get, "'Value':'a'"), (get, "'Value':'b'")];
+    for failure in ["'Err':'timeout'", "'Error':{}", "'Unknown':true"] {
+        check(&[(a, ""), (b, failure), found_a], "✓");
+        check(&[(a, ""), (b, failure), found_b], "✓");
+    }
+    check(&[(a, "'Err':'OK'"), (get, "'Value':'','Err':'ErrNoKey'")], "✗");
+    check(&[(a, "'Value':''"), (b, "'Value':'a'"), found_b], "✓");
+    check(&[(a, "'Value':''"), (b, "'Value':'a'"), (a, "'Value':'a'")], "✗");
+    // A flag that is never true is one of another operation.
+    check(&[(a, "'Value':'','Ok':false"), (get, "'Value':'a','Ok':false")], "✓");
+    check(&[(a, "'Ok':true"), (b, "'Ok':false")], "line 2: `Ok` of this `put` is false");
+    check(&[(get, "'Value':0,'Exists':false"), (a, ""), (get, "'Value':'a','Exists':true")], "✓");
+    check(&[(a, "'Result':'ok'"), (get, "'Value':'a','Result':'ok'"), (get, "'Ok':'a'")], "✓");
+    let swap = "'Op':'cas','Old':'a','New':'b'";
+    check(&[(a, ""), (swap, "'Value':'','Ok':true"), found_b], "✓");
+    check(&[(a, ""), (swap, "'Value':'','Ok':false")], "✗");
+    check(&[("'Op':'inc','Value':5", ""), ("'Op':'read'", "'Value':5")], "✓");
+    check(&[("'Op':'put','Value':'a','Seq':7,'TTL':0", ""), found_a], "✓");
+    check(&[("'Op':'put','Value':'a','TTL':9", "")], "`TTL` of this `put` is 9");
+    check(&[(a, ""), (get, "'Value':'a','Version':4")], "`Version` of this `get` is 4");
+    check(&[(a, "'Err':'ErrVersion'")], "`Err` of this `put` is \"ErrVersion\"");
+    check(&[("'Op':'append','Value':'a'", "'Value':'b'")], "`Value` of this `append` is \"b\"");
+    assert!(!TransactionHistory::is_recognised(&porcupine(&[("'Op':'put','Value':'txn'", "")])));
+}
+
+/// Jepsen's events of one process: the operation, the value of its call, and the other members of its `:ok`.
+pub(crate) fn events(operations: &[(&str, &str, &str)]) -> String {
+    let pair = |(function, asked, end): &(&str, &str, &str)| {
+        format!(
+            "{{:process 0, :type :invoke, :f :{function}, :value {asked}}}\n{{:process 0, :type :ok, :f :{function}, {end}}}\n"
+        )
+    };
+    operations.iter().map(pair).collect()
+}
+
+#[test]
+fn each_member_of_an_event_is_judged_or_refused() {
+    let check = |operations: &[(&str, &str, &str)], expected| expect(&events(operations), expected);
+    let one = ("write", "1", ":value 1");
+    check(&[one, ("read", "nil", ":value nil, :result 1")], "✓");
+    check(&[one, ("read", "nil", ":value 1, :result :ok")], "✓");
+    check(&[one, ("cas", "[1 2]", ":value [1 2], :result false")], "✗");
+    check(&[one, ("write", "2", ":value 2, :result 1"), ("write", "3", ":value 3, :result 1")], "✗");
+    check(
+        &[one, ("write", "2", ":value 1")],
+        "line 4: the `value` of this `write` is 1, which line 1 writes",
+    );
+    check(&[("get-and-set", "1", ":value nil"), ("get-and-set", "2", ":value 1")], "✓");
+    check(&[("enqueue", "1", ":value false")], "`value` of this `enqueue` is false");
+    check(&[("write", "1", ":value :timeout")], "`value` of this `write` is :timeout");
+    check(&[one, ("cas", "[1 2]", ":value {:swapped false}")], "`value` of this `cas` is {:swapped false}");
+    check(
+        &[("cas", "{:from 1, :to 2, :create_if_not_exists true}", ":value nil")],
+        "`create_if_not_exists` of",
+    );
+    check(&[("write", "1", ":value 1, :version 3")], "`version` of this `write` is 3");
+    check(&[("write", "1", ":value 1, :success false")], "`success` of this `write` is false");
+    check(&[("read", "[1 nil]", ":value [2 nil]")], "this answer has the key 2, and its call 1");
+    let noted = History::read(&events(&[("write", "1", ":value 1, :node \"n1\"")]), &ReadOptions::default());
+    assert_eq!(
+        noted.expect("a history").remarks_on_answers(),
+        ["these members of events were ignored: node"]
+    );
+    let keyed = TransactionHistory::read(&events(&[("txn", "[[:w :x 1]]", ":value [[:w :x 1]], :key 5")]));
+    assert!(keyed.expect_err("it has a key").to_string().starts_with("line 2: the `key` 5 of a transaction"));
+    let rows = "client,type,op,value,output\n1,invoke,write,1,\n1,ok,write,1,\n1,invoke,write,2,\n1,ok,write,2,1\n1,invoke,read,,\n";
+    expect(&format!("{rows}1,ok,read,,2"), "✓");
+    expect(&format!("{rows}1,ok,read,,1"), "✗");
+    expect("client,type,op,value,ttl\n1,invoke,write,1,30\n", "line 2: `ttl` of this `write` is 30");
+}
+
+#[test]
+fn an_error_may_have_several_lines_and_a_damaged_event_is_none_of_them() {
+    let start = "0\t:invoke\t:write\t3\n0\t:info\t:write\t3\tThe answer was:\n\n{:type :ok}\nand not :ok as it should be\n";
+    expect(&format!("{start}1\t:invoke\t:read\tnil\n1\t:ok\t:read\t3\n"), "✓");
+    expect(&format!("{start}1\t:invoke\t:read\tnil\n1\t:ok\t:read\t4\n"), "✗");
+    expect(&format!("{start}1\t:invok\t:read\tnil\n"), "line 6: `1\t:invok\t:read\tnil` is no event");
+    expect("0\t:invoke\t:write\t3\nsomething\n", "line 2: `something` is no event");
+    expect(
+        "INFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO jepsen.util - 0\t:okay\t:read\t1\n",
+        "is no event",
+    );
+    expect("0 :invoke :write \"x\" 3\n", "line 1: `3` follows the value of this event");
+}
