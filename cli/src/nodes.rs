@@ -14,6 +14,7 @@ use synod_runtime::Config;
 use crate::{exit::Exit, failure::Failure};
 
 mod node;
+mod disks;
 #[cfg(unix)]
 mod cluster;
 #[cfg(unix)]
@@ -144,7 +145,11 @@ fn settings_from(
     }
     let knob = |(name, value): &(String, String)| (format!("{}{name}", node_knobs::PREFIX), value.clone());
     let set: Vec<_> = config.settings.iter().map(knob).collect();
-    let turned = node_knobs::turned_from(&entry.subject, usual(nodes), nodes, &set);
+    let turned = |set: &[_]| node_knobs::turned_from(&entry.subject, usual(nodes), nodes, set);
+    // Any real node may lose its disk. The config has the last word, and may rule these settings out: a master that is also a server does.
+    let for_lost_disks =
+        disks::settings(entry, nodes).into_iter().map(|(name, value)| knob(&(name, value.to_string())));
+    let turned = turned(&for_lost_disks.chain(set.clone()).collect::<Vec<_>>()).or_else(|_| turned(&set));
     turned.map_err(|why| refused(why.replace("--set node.", "")))
 }
 

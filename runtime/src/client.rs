@@ -7,12 +7,16 @@ use tokio::{
     runtime::Runtime,
     time::{Instant, sleep, timeout},
 };
-use tonic::{Code, Response, Status, transport::Channel};
+use tonic::{
+    Code, Request, Response, Status,
+    metadata::AsciiMetadataValue,
+    service::{Interceptor, interceptor::InterceptedService},
+};
 use tonic_types::StatusExt;
 
 use crate::{
     Config, Error, certs,
-    error::reason,
+    error::{printable, reason},
     proto::{self, Session, admin_client::AdminClient, calls_client::CallsClient, kv_client::KvClient},
     tls::{self, Tls},
 };
@@ -21,6 +25,27 @@ use crate::{
 const TRY: Duration = Duration::from_secs(1);
 /// The client waits so long before it asks a node that nobody has named as the leader.
 const PAUSE: Duration = Duration::from_millis(20);
+
+/// A call names its cluster in this metadata.
+pub(crate) const CLUSTER: &str = "synod-cluster";
+const OTHER_CLUSTER: &str = "this node is of another cluster";
+
+pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
+    printable(&format!("{OTHER_CLUSTER}: {its}, and not {meant}; check the client's config"))
+}
+
+/// Adds the name of the cluster to each call. Another cluster may listen at the addresses of the config.
+#[derive(Clone)]
+struct Named(AsciiMetadataValue);
+
+impl Interceptor for Named {
+    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        request.metadata_mut().insert(CLUSTER, self.0.clone());
+        Ok(request)
+    }
+}
+
+type Channel = InterceptedService<tonic::transport::Channel, Named>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -80,6 +105,7 @@ pub enum CallError {
 pub(crate) struct Connections {
     /// Node 1 comes first.
     channels: Vec<(String, Channel)>,
+    cluster: String,
     /// The place of the node that is asked first.
     next: usize,
 }
@@ -88,13 +114,15 @@ impl Connections {
     /// It must be called inside a runtime.
     pub(crate) fn new(config: &Config) -> Result<Connections, Error> {
         let tls = Tls::read(config, certs::CLIENT)?;
+        let cluster = config.name.clone();
+        let named =
+            Named(cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is no name of a cluster")))?);
         let channel = |node: &crate::Member| {
-            Ok((
-                node.address.clone(),
-                tls::endpoint(config, tls.as_ref(), node.id, &node.address)?.connect_lazy(),
-            ))
+            let channel = tls::endpoint(config, tls.as_ref(), node.id, &node.address)?.connect_lazy();
+            Ok((node.address.clone(), InterceptedService::new(channel, named.clone())))
         };
-        Ok(Connections { channels: config.nodes.iter().map(channel).collect::<Result<_, Error>>()?, next: 0 })
+        let channels = config.nodes.iter().map(channel).collect::<Result<_, Error>>()?;
+        Ok(Connections { channels, cluster, next: 0 })
     }
 
     /// The next call goes to this node first, counted from 0 and in a circle.
@@ -110,6 +138,10 @@ impl Connections {
         let mut statuses = Vec::new();
         for asked in self.channels.iter().map(ask).collect::<Vec<_>>() {
             statuses.push(match asked.await {
+                // A node of the first release does not compare the names.
+                Ok(Ok(Ok(status))) if status.get_ref().cluster != self.cluster => {
+                    Err(other_cluster(&status.get_ref().cluster, &self.cluster))
+                }
                 Ok(Ok(answer)) => answer.map(Response::into_inner).map_err(|status| reason(&status)),
                 _ => Err("it does not answer".to_owned()),
             });
@@ -133,6 +165,7 @@ impl Connections {
     ) -> Result<T, CallError> {
         // The best news of each node is kept for the error.
         let mut heard = vec![None; self.channels.len()];
+        let mut is_stranger = vec![false; self.channels.len()];
         let mut was_redirected = false;
         while let Some(left) = deadline.checked_duration_since(Instant::now()) {
             let (address, channel) = &self.channels[self.next];
@@ -146,6 +179,12 @@ impl Connections {
                 Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange
             ) {
                 return Err(CallError::Refused(reason(&status)));
+            }
+            // One stranger among the nodes is like a node that is down. An earlier try may have reached the right node at its address.
+            is_stranger[self.next] |=
+                heard[self.next].is_none() && status.message().starts_with(OTHER_CLUSTER);
+            if is_stranger.iter().all(|it| *it) {
+                return Err(CallError::Refused(format!("{address}: {}", reason(&status))));
             }
             heard[self.next] = Some(format!("{address}: {}", reason(&status)));
             let leader = status
@@ -229,6 +268,11 @@ impl Client {
     /// Asks all nodes at once. Node 1 comes first.
     pub fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
         self.runtime.block_on(self.connections.statuses())
+    }
+
+    /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another cluster.
+    pub fn is_of_another_cluster(why: &str) -> bool {
+        why.starts_with(OTHER_CLUSTER)
     }
 
     /// Has one node write a snapshot.

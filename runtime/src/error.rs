@@ -13,6 +13,9 @@ pub enum Error {
     /// The operator's fault: an option, a certificate, a folder that is another cluster's.
     #[error("{0}")]
     Setup(String),
+    /// The operator's fault: a peer knows the node with another or a newer data folder.
+    #[error("{0}")]
+    Refused(String),
     #[error(transparent)]
     Log(#[from] LogError),
     /// The machine is in the way: a port, a file, a process. Another try may help.
@@ -23,7 +26,10 @@ pub enum Error {
 impl Error {
     /// Says whether the command or its files have to change before another try.
     pub fn is_usage(&self) -> bool {
-        matches!(self, Error::Config(_) | Error::Setup(_) | Error::Log(LogError::Foreign { .. }))
+        matches!(
+            self,
+            Error::Config(_) | Error::Setup(_) | Error::Refused(_) | Error::Log(LogError::Foreign { .. })
+        )
     }
 
     pub(crate) fn file(path: &std::path::Path) -> impl Fn(std::io::Error) -> Error {

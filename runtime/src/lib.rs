@@ -8,6 +8,7 @@ pub use config::{Config, ConfigError, Member};
 
 mod error;
 pub use error::Error;
+pub use synod_runtime_log::LogError;
 
 mod node;
 pub use node::{Booting, NodeOptions, next_disk, serve};

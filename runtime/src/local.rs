@@ -56,12 +56,7 @@ impl Local {
             if let Some((id, _)) = local.ended().first() {
                 return Err(Error::Machine(format!("{id} cannot start: {}", local.last_words(*id))));
             }
-            // Another cluster may answer at these ports.
-            let Some(silent) =
-                statuses.iter().position(|it| !it.as_ref().is_ok_and(|it| it.cluster == config.name))
-            else {
-                return Ok(local);
-            };
+            let Some(silent) = statuses.iter().position(Result::is_err) else { return Ok(local) };
             if began.elapsed() > STARTUP {
                 let id = NodeId(silent as u32 + 1);
                 return Err(Error::Machine(format!("{id} does not answer; see {}", local.log(id).display())));
@@ -75,6 +70,10 @@ impl Local {
     /// # Errors
     /// No process can be started.
     pub fn restart(&mut self, id: NodeId) -> Result<(), Error> {
+        self.restart_with(id, self.launch.replaced_disk.filter(|(node, _)| *node == id).map(|(_, disk)| disk))
+    }
+
+    pub(crate) fn restart_with(&mut self, id: NodeId, replaced_disk: Option<u64>) -> Result<(), Error> {
         if self.pid(id).is_some() {
             return Ok(());
         }
@@ -82,12 +81,7 @@ impl Local {
         let log = || OpenOptions::new().create(true).append(true).open(&path).map_err(Error::file(&path));
         let mut command = Command::new(&self.launch.program);
         command.args(&self.launch.arguments).args(["--id", &id.0.to_string()]);
-        command.args(
-            self.launch
-                .replaced_disk
-                .filter(|(node, _)| *node == id)
-                .map(|(_, disk)| format!("--replaced-disk={disk}")),
-        );
+        command.args(replaced_disk.map(|disk| format!("--replaced-disk={disk}")));
         // In a group of its own, a node does not get the Ctrl-C that is meant for this process.
         command.stdin(Stdio::piped()).stdout(log()?).stderr(log()?).process_group(0);
         self.children[id.0 as usize - 1] = Some(command.spawn().map_err(Error::file(&self.launch.program))?);
@@ -121,12 +115,15 @@ impl Local {
 
     /// Returns the nodes that have ended since the last call, other than by [`Local::kill`].
     pub fn ended(&mut self) -> Vec<(NodeId, ExitStatus)> {
-        let ended = |(child, id): (&mut Option<Child>, u32)| {
-            let status = child.as_mut()?.try_wait().ok()??;
-            *child = None;
-            Some((NodeId(id), status))
-        };
-        self.children.iter_mut().zip(1..).filter_map(ended).collect()
+        (1..=self.children.len() as u32).map(NodeId).filter_map(|id| Some((id, self.end_of(id)?))).collect()
+    }
+
+    /// The same for one node.
+    pub(crate) fn end_of(&mut self, id: NodeId) -> Option<ExitStatus> {
+        let child = &mut self.children[id.0 as usize - 1];
+        let status = child.as_mut()?.try_wait().ok()??;
+        *child = None;
+        Some(status)
     }
 
     pub fn log(&self, id: NodeId) -> PathBuf {

@@ -16,11 +16,14 @@ use std::{
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
 use synod_runtime_driver::{Boot, Life, Recorder, Unbooted};
-use synod_runtime_log::{Folder, Forgetful, Log, LogError, Opened, OsFolder, Owner};
+use synod_runtime_log::{Folder, Forgetful, LogError, Opened, OsFolder};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::{Config, Error, metrics::Metric, proto::Hello, tls::Tls};
+use crate::{Config, Error, metrics::Metric, tls::Tls};
 
+mod start;
+mod members;
+mod meta;
 mod event_loop;
 mod calls;
 mod disk;
@@ -31,9 +34,13 @@ mod listener;
 mod services;
 mod report;
 
+#[cfg(unix)]
+pub(crate) use known::is_known_to_all;
 pub use known::next_disk;
 
 use event_loop::{Control, EventLoop, Inputs, Outputs};
+use members::FirstMembers;
+use start::{Start, Started};
 
 /// The queues from the sockets to the node hold so many inputs each. When they are full, the sockets are not read.
 const QUEUE: usize = 1_024;
@@ -45,7 +52,7 @@ pub struct NodeOptions {
     pub algorithm: String,
     /// The algorithm's settings, for recordings and for the status.
     pub node_config: Json,
-    /// How often the node's disk was replaced, if its data folder is new for that reason.
+    /// How often the node's disk was replaced, if its data is lost or damaged. A sound data folder is left alone.
     pub replaced_disk: Option<u64>,
     /// The node writes its steps to this folder.
     pub record: Option<PathBuf>,
@@ -67,6 +74,7 @@ struct Facts {
     id: NodeId,
     algorithm: String,
     node_config: Json,
+    members: FirstMembers,
     boots: u64,
     log_was_torn: bool,
 }
@@ -82,7 +90,7 @@ fn life(disk: u64, boots: u64) -> u64 {
 /// The node cannot start, or its disk fails.
 pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error> {
     let meter = options.meter.take();
-    let NodeOptions { config, id, algorithm, node_config, replaced_disk, .. } = &options;
+    let NodeOptions { config, id, algorithm, node_config, .. } = &options;
     let unknown =
         || Error::Setup(format!("the config has no node {}: its ids are 1 to {}", id.0, config.nodes.len()));
     let (id, member) = (*id, config.member(*id).ok_or_else(unknown)?);
@@ -91,8 +99,12 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
     let _inside = runtime.enter();
     let (control, controls) = mpsc::unbounded_channel();
     stop_on_signals(&control, options.ends_with_stdin)?;
-    let listener = listener::bind(&member.listen)?;
-    let metrics_listener = member.metrics.as_deref().map(listener::bind).transpose()?;
+    let bind = || {
+        let metrics = member.metrics.as_deref();
+        Ok::<_, Error>((listener::bind(&member.listen)?, metrics.map(listener::bind).transpose()?))
+    };
+    // The ports are closed again while the node greets its peers, or nodes that start together would wait for each other's answers.
+    drop(bind()?);
 
     let folder = OsFolder::open(&member.data)
         .map_err(|source| LogError::Disk { path: member.data.clone(), source })?;
@@ -101,16 +113,14 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
         false => (Arc::new(folder), SEGMENT_BYTES),
     };
     let (cluster, algorithm) = (config.name.clone(), algorithm.clone());
-    let owner = Owner {
-        cluster: cluster.clone(),
-        algorithm: algorithm.clone(),
-        node: id.0,
-        replaced_disk: *replaced_disk,
-    };
-    known::set_aside(&member.data, &owner).map_err(Error::file(&member.data))?;
-    let known = known::Known::read(&member.data)?;
-    let Opened { log, identity, snapshot_bytes, was_torn } =
-        Log::open(folder, &owner, segment_bytes, &mut *booting)?;
+    let (data, members) = (&member.data, FirstMembers::of(&options));
+    let known = known::Known::read(data)?;
+    let greet =
+        &|greeting: &_, patience| runtime.block_on(outbound::greet(config, tls.as_ref(), greeting, patience));
+    let start = Start { options: &options, data, folder, segment_bytes, members: &members, greet };
+    let Started { opened, meta, greeting, numbers } = start.open(&mut *booting)?;
+    let Opened { log, identity, snapshot_bytes, was_torn } = opened;
+    let (listener, metrics_listener) = bind()?;
     let (disk, boots, records) = (identity.disk, identity.boots, log.records());
     let (life, booted, node_config) = (life(disk, boots), Instant::now(), node_config.clone());
     let recorder = options.record.as_ref().map(|folder| {
@@ -124,19 +134,17 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
         Recorder::create(folder, &life).map_err(unwritable)
     });
 
-    let hello = Hello {
-        cluster,
-        algorithm: algorithm.clone(),
-        from: id.0,
-        to: 0,
-        disk,
-        folder: identity.folder,
+    let facts = Arc::new(Facts {
+        config: config.clone(),
+        id,
+        algorithm,
+        node_config,
+        members,
         boots,
-    };
-    let facts =
-        Arc::new(Facts { config: config.clone(), id, algorithm, node_config, boots, log_was_torn: was_torn });
-    let peers = outbound::Peers::start(&facts, tls.as_ref(), &hello, &control)?;
-    let mut outputs = Outputs { calls: calls::Calls::new(id, life), peers };
+        log_was_torn: was_torn,
+    });
+    let peers = outbound::Peers::start(config, tls.as_ref(), &greeting, &control)?;
+    let mut outputs = Outputs { calls: calls::Calls::new(id, disk, numbers), peers };
     let seed = RandomState::new().hash_one(life);
     let machine =
         booting.boot(Boot { id, life, disk, records, seed, recorder: recorder.transpose()? }, &mut outputs);
@@ -146,6 +154,7 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
         facts: facts.clone(),
         to_node,
         known: known.clone(),
+        takes_replaced_disks: !meta.ran_without_rejoins,
         wakers: outputs.peers.wakers(),
     };
     let client_services = services::Services { facts: facts.clone(), asks, control: control.clone() };
@@ -169,9 +178,9 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
         "{id} of {name} listens on {address} ({security}); boot {boots} has read {records} records{torn}"
     );
 
-    let disk = disk::Disk::start(log, snapshot_bytes, segment_bytes as u64, control)?;
+    let disk = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
     let inputs = Inputs { peers: from_peers, clients: from_clients, controls };
-    let event_loop = EventLoop::new(facts, booted, machine, outputs, disk, known);
+    let event_loop = EventLoop::new(facts, booted, machine, outputs, disk, known, meta);
     runtime.block_on(event_loop.run(inputs, health))
 }
 

@@ -20,6 +20,7 @@ use crate::{Config, Error, Launch, Local, client::Connections};
 
 mod clients;
 mod nemesis;
+mod mistakes;
 mod proxy;
 
 pub use nemesis::Fault;
@@ -70,7 +71,7 @@ pub struct Report {
     pub highest_term: Option<u64>,
     /// `None`: the algorithm has no key-value store, and so no witness.
     pub witness: Option<Witness>,
-    /// Each is a sentence about a node that ended by itself, or is not back.
+    /// Each is a sentence about a node that ended by itself, is not back, or went on after an operator's mistake.
     pub missing: Vec<String>,
     /// How long after the last fault each client had a call answered. `None`: one had not.
     pub serves_after: Option<Duration>,

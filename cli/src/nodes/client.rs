@@ -202,6 +202,12 @@ pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failur
 fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let statuses = Client::new(config)?.statuses();
     let nodes = config.nodes.iter().zip(&statuses);
+    let stranger = nodes.clone().find_map(|(node, status)| {
+        Some((node, status.as_ref().err().filter(|why| Client::is_of_another_cluster(why))?))
+    });
+    if let Some((node, why)) = stranger.filter(|_| statuses.iter().all(Result::is_err)) {
+        return Err(Failure::usage(anyhow!("{}: {why}", node.address)));
+    }
     if as_json {
         let nodes = nodes.map(|(node, status)| match status {
             Ok(it) => json!({

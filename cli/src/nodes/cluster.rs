@@ -71,7 +71,7 @@ pub(crate) struct ClusterArgs {
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
     restart_after: Duration,
 
-    /// This node's data is lost or damaged: set it aside, and have the node join anew
+    /// This node's data is lost or damaged: set it aside, and have the node join anew. A sound folder is left alone
     #[arg(long, value_name = "NODE", value_parser = super::node_id)]
     replace_disk_of: Option<u32>,
 

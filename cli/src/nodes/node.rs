@@ -1,6 +1,7 @@
 //! `synod node`: one real node.
 use std::{env, time::Duration};
 
+use anyhow::anyhow;
 use clap::Args;
 use synod_lab::Entry;
 use synod_protocol::NodeId;
@@ -14,7 +15,7 @@ use synod_telemetry::{
     real::{self, Export, Measured, Measurement, Resource},
 };
 
-use super::{ConfigArg, Watching, node_id, settings_from};
+use super::{ConfigArg, Watching, disks, node_id, settings_from};
 use crate::{
     args,
     exit::{self, Exit},
@@ -26,6 +27,7 @@ Examples:
   synod node raft --id 1 --config cluster.toml            docs/cluster.md describes the file
   synod node raft --id 1 --otlp http://127.0.0.1:4317     with spans for Jaeger
   synod node raft --id 2 --replaced-disk 1                after the first loss of n2's data folder
+  synod node raft --id $ID --replaced-disk n2:1           the same, with arguments for all nodes
 
 The node logs to stderr, as much as RUST_LOG says. SIGTERM or Ctrl-C shuts it down.";
 
@@ -46,9 +48,10 @@ pub(crate) struct NodeArgs {
     #[command(flatten)]
     watching: Watching,
 
-    /// The node's data is lost or damaged for the Nth time: set what is left aside, and join anew
-    #[arg(long, value_name = "N", value_parser = args::whole::<u64>(1..=1_000))]
-    replaced_disk: Option<u64>,
+    /// The data of this node, or of NODE, is lost or damaged for the Nth time: set what is left aside, and join anew. A sound folder is
+    /// left alone
+    #[arg(long, value_name = "[NODE:]N", value_parser = disks::replaced)]
+    replaced_disk: Option<disks::Replaced>,
 
     /// Lose what is not synced when the process is killed, and have the small limits of a simulated run
     #[arg(long, hide = true)]
@@ -65,11 +68,13 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     let (id, config, algorithm) = (NodeId(args.id), args.config.read()?, entry.name().to_owned());
     let usual = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
     let node_config = settings_from(usual, entry, &config, &args.config.path().display().to_string())?;
-    if replaced_disk.is_some() && !entry.subject.faults.contains(&synod_simulator::Fault::Wipe) {
-        let why = anyhow::anyhow!(
-            "a node of {algorithm} cannot join anew after the loss of its disk; go on without {id}"
-        );
-        return Err(Failure::usage(why));
+    if let Some(named) = replaced_disk.and_then(|it| it.node).filter(|node| config.member(*node).is_none()) {
+        return Err(Failure::usage(anyhow!("--replaced-disk: the cluster has no {named}")));
+    }
+    let replaced_disk = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id)).map(|it| it.disk);
+    let obstacle = disks::obstacle(entry, &node_config, config.nodes.len() as u32, id);
+    if let Some(why) = obstacle.as_ref().filter(|_| replaced_disk.is_some()) {
+        return Err(Failure::usage(anyhow!("{why}")));
     }
     synod_runtime::log_to_stderr();
     let host = config.member(id).and_then(|member| host(&member.address)).unwrap_or_default().to_owned();
@@ -115,7 +120,7 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
             synod_runtime::warn(&format!("{} spans did not reach the collector", export.dropped()));
         }
     }
-    Ok(served.map(|()| Exit::Holds)?)
+    served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, obstacle))
 }
 
 fn measurement(Metric { name, help, label, value }: Metric) -> Measurement {

@@ -36,12 +36,13 @@ use crate::{
 
 const EXAMPLES: &str = "\
 Examples:
-  synod torture raft --for 60s                        five processes, all faults
+  synod torture raft --for 60s                        five processes, all faults of machines and networks
   synod torture raft --for 10s --faults crash --record run
   synod torture raft --config cluster.toml            only the clients, for a new cluster that you strike yourself
 
 Faults: crash is SIGKILL with the loss of all that was not synced, and pause is SIGSTOP. Proxies between the nodes
-make partition, one-way, delay and loss. Ctrl-C ends the faults early, and the run is still judged.";
+make partition, one-way, delay and loss. An operator's mistakes must be refused or do no harm: lost-folder, old-copy,
+and replaced-disk for a sound folder. Ctrl-C ends the faults early, and the run is still judged.";
 
 /// The checker may take so many steps for each call, and a million more.
 const STEPS_PER_CALL: u64 = 1_000;
@@ -62,7 +63,8 @@ pub(crate) struct TortureArgs {
     #[command(flatten)]
     shape: Shape,
 
-    /// Which faults strike, with commas between them: crash, pause, partition, one-way, delay, loss; or none [default: those that the algorithm is made for]
+    /// Which faults strike, with commas between them: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
+    /// replaced-disk; or all or none [default: those of the first six that the algorithm is made for]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
@@ -98,12 +100,14 @@ pub(crate) struct TortureArgs {
 struct Faults(Vec<Fault>);
 
 fn faults(list: &str) -> Result<Faults, String> {
-    let known = || format!("there are {}; or write all or none", Fault::ALL.map(Fault::name).join(", "));
-    let named =
-        |name: &str| Fault::ALL.into_iter().find(|fault| fault.name() == name.trim()).ok_or_else(known);
+    let all = || Fault::ALL.into_iter().chain(Fault::MISTAKES);
+    let known = || {
+        format!("there are {}; or write all or none", all().map(Fault::name).collect::<Vec<_>>().join(", "))
+    };
+    let named = |name: &str| all().find(|fault| fault.name() == name.trim()).ok_or_else(known);
     match list {
         "none" => Ok(Faults(Vec::new())),
-        "all" => Ok(Faults(Fault::ALL.into())),
+        "all" => Ok(Faults(all().collect())),
         _ => list.split(',').map(named).collect::<Result<_, _>>().map(Faults),
     }
 }

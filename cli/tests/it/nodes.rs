@@ -15,6 +15,8 @@ use synod_telemetry::trace_file::Reader;
 
 use crate::{folder, stderr, stdout, synod};
 
+mod operator;
+
 /// A folder with a `cluster.toml`.
 struct Cluster {
     folder: PathBuf,
@@ -124,6 +126,7 @@ fn the_store_outlives_all_its_processes_and_one_of_its_disks() {
     // The peers remember the lost folder over their own restarts.
     drop((first, second));
     let _others = [1, 2].map(|id| cluster.start(&format!("--id {id}")));
+    fs::remove_dir_all(cluster.folder.join("n3")).expect("it is there");
     cluster.refuses("node raft --id 3", 2, "--replaced-disk 1");
     let _third = cluster.start("--id 3 --replaced-disk 1");
     assert!(transfer());

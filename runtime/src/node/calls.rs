@@ -1,6 +1,7 @@
 //! The calls of clients that wait for the node's answer, and the sessions that the node gives out.
 use std::{
     collections::HashMap,
+    ops::Range,
     time::{Duration, Instant},
 };
 
@@ -28,8 +29,10 @@ pub(super) type Reply = oneshot::Sender<Result<(Session, Option<Answer<String>>)
 
 pub(super) struct Calls {
     id: NodeId,
-    life: u64,
-    opened: u64,
+    disk: u64,
+    /// The numbers that are reserved for sessions. Each goes once with each client, and `slot` names the next client.
+    pub(super) numbers: Range<u64>,
+    slot: u32,
     waiting: HashMap<Caller, (Instant, Reply)>,
     pub(super) answered: u64,
 }
@@ -39,19 +42,26 @@ fn session_of(caller: Caller) -> Session {
 }
 
 impl Calls {
-    pub(super) fn new(id: NodeId, life: u64) -> Calls {
-        Calls { id, life, opened: 0, waiting: HashMap::new(), answered: 0 }
+    pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Calls {
+        Calls { id, disk, numbers, slot: 0, waiting: HashMap::new(), answered: 0 }
     }
 
     /// Makes a session that no other call has or had. Its client is one of a fixed set, so that the replicated table of sessions stays
-    /// small, and is above [`ClientId::of_node`], so that it never expires. Its number ascends also over boots.
+    /// small, and is above [`ClientId::of_node`], so that it never expires.
+    ///
+    /// Each disk has a set of its own, so a replaced disk need not know the numbers of the lost one. The first release gave out clients
+    /// without bit 29.
     pub(super) fn open(&mut self) -> Session {
-        let (round, slot) = (self.opened / MOST_CALLS as u64, self.opened % MOST_CALLS as u64);
-        self.opened += 1;
-        Session {
-            client: 0b11 << 30 | self.id.0 << 16 | slot as u32,
-            number: (self.life - 1) << 32 | (round + 1),
-        }
+        let client = 0b111 << 29 | (self.disk as u32 & 0xfff) << 17 | self.id.0 << 10 | self.slot;
+        let session = Session { client, number: self.numbers.start };
+        self.slot = (self.slot + 1) % MOST_CALLS as u32;
+        self.numbers.start += u64::from(self.slot == 0);
+        session
+    }
+
+    /// One number lasts for more sessions than a turn of the event loop gives out.
+    pub(super) fn needs_numbers(&self) -> bool {
+        self.numbers.start + 1 >= self.numbers.end
     }
 
     /// Lets a call wait, or refuses it.

@@ -1,6 +1,8 @@
 //! The thread that writes the log. One sync covers all records that came during the one before (group commit).
 use std::{
-    sync::mpsc,
+    fs, io,
+    path::{Path, PathBuf},
+    sync::mpsc::{self, RecvTimeoutError},
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
@@ -9,8 +11,11 @@ use synod_runtime_driver::Encode;
 use synod_runtime_log::{Log, LogError};
 use tokio::sync::{mpsc::UnboundedSender, oneshot};
 
-use super::event_loop::Control;
+use super::{event_loop::Control, known::IDENTITY};
 use crate::{Error, metrics::Histogram, proto::SnapshotResponse, warn};
+
+/// The thread looks for the files of the log at this interval.
+const LOOK: Duration = Duration::from_millis(250);
 
 enum Job {
     Write { frames: Vec<u8>, records: u64 },
@@ -45,13 +50,16 @@ pub(super) struct Disk {
 impl Disk {
     pub(super) fn start(
         log: Log,
+        data: &Path,
         snapshot_bytes: u64,
         least_between_snapshots: u64,
         control: UnboundedSender<Control>,
     ) -> Result<Disk, Error> {
         let (records, log_bytes, (jobs, queue)) =
             (log.records(), log.bytes_since_snapshot(), mpsc::channel());
-        let thread = thread::Builder::new().name("log".into()).spawn(move || work(log, &queue, &control));
+        let presence = Presence::new(data).map_err(Error::file(data))?;
+        let thread =
+            thread::Builder::new().name("log".into()).spawn(move || work(log, presence, &queue, &control));
         Ok(Disk {
             jobs,
             thread: thread.map_err(|error| Error::Machine(format!("no thread can be started: {error}")))?,
@@ -122,15 +130,66 @@ impl Disk {
     }
 }
 
+/// Notices that the data folder was removed or exchanged. An open file outlives its name, so the log itself would go on without an error.
+struct Presence {
+    data: PathBuf,
+    /// While the file is open, no other file gets its inode.
+    identity: fs::File,
+    listed: Instant,
+}
+
+impl Presence {
+    fn new(data: &Path) -> io::Result<Presence> {
+        let identity = fs::File::open(data.join(IDENTITY))?;
+        Ok(Presence { data: data.to_owned(), identity, listed: Instant::now() })
+    }
+
+    fn check(&mut self) -> Result<(), LogError> {
+        let source = match self.is_there() {
+            Ok(true) => return Ok(()),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => error,
+            _ => io::Error::other("its files were removed or replaced while the node ran"),
+        };
+        Err(LogError::Disk { path: self.data.clone(), source })
+    }
+
+    fn is_there(&mut self) -> io::Result<bool> {
+        if inode(&fs::metadata(self.data.join(IDENTITY))?) != inode(&self.identity.metadata()?) {
+            return Ok(false);
+        }
+        if self.listed.elapsed() < LOOK {
+            return Ok(true);
+        }
+        self.listed = Instant::now();
+        // A node that has run out of file descriptors cannot list the folder, and can still write its log.
+        let Ok(entries) = fs::read_dir(&self.data) else { return Ok(true) };
+        Ok(entries.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with("log-")))
+    }
+}
+
+#[cfg(unix)]
+fn inode(file: &fs::Metadata) -> (u64, u64) {
+    use std::os::unix::fs::MetadataExt;
+    (file.dev(), file.ino())
+}
+
+#[cfg(not(unix))]
+fn inode(file: &fs::Metadata) -> Option<std::time::SystemTime> {
+    file.created().ok()
+}
+
 fn work(
     mut log: Log,
+    mut presence: Presence,
     jobs: &mpsc::Receiver<Job>,
     control: &UnboundedSender<Control>,
 ) -> Result<(), LogError> {
     let mut next = None;
-    while let Some(job) = next.take().or_else(|| jobs.recv().ok()) {
-        let done = match job {
-            Job::Write { mut frames, mut records } => {
+    loop {
+        let done = match next.take().map_or_else(|| jobs.recv_timeout(LOOK), Ok) {
+            Err(RecvTimeoutError::Disconnected) => return log.close(),
+            Err(RecvTimeoutError::Timeout) => presence.check(),
+            Ok(Job::Write { mut frames, mut records }) => {
                 for job in jobs.try_iter() {
                     let Job::Write { frames: more, records: up_to } = job else {
                         next = Some(job);
@@ -147,9 +206,9 @@ fn work(
                         took: began.elapsed(),
                     })))
                 };
-                log.commit(&frames, records).map(synced)
+                log.commit(&frames, records).and_then(|()| presence.check()).map(synced)
             }
-            Job::Snapshot(encode) => log.begin_snapshot().map(|snapshot| {
+            Ok(Job::Snapshot(encode)) => log.begin_snapshot().map(|snapshot| {
                 let control = control.clone();
                 thread::spawn(move || {
                     let records = snapshot.records();
@@ -166,5 +225,4 @@ fn work(
             return Ok(());
         }
     }
-    log.close()
 }

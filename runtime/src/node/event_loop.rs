@@ -19,6 +19,7 @@ use super::{
     disk::{self, Disk},
     inbound::Arrival,
     known::Known,
+    meta::Meta,
     outbound::Peers,
 };
 use crate::{Error, error::printable, metrics::Metric, proto, warn};
@@ -39,7 +40,8 @@ pub(super) enum Control {
     Open(oneshot::Sender<proto::Session>),
     Snapshot(disk::Waiter),
     Stop,
-    Fail(Error),
+    /// A peer refuses the data folder of this node.
+    Refused(String),
 }
 
 pub(super) struct Inputs {
@@ -71,6 +73,7 @@ pub(super) struct EventLoop {
     pub(super) outputs: Outputs,
     pub(super) disk: Disk,
     known: Known,
+    meta: Meta,
     pub(super) received: u64,
     pub(super) refused: u64,
     /// How many inputs of peers and of clients waited when the loop last looked.
@@ -86,6 +89,7 @@ impl EventLoop {
         outputs: Outputs,
         disk: Disk,
         known: Known,
+        meta: Meta,
     ) -> EventLoop {
         EventLoop {
             facts,
@@ -94,6 +98,7 @@ impl EventLoop {
             outputs,
             disk,
             known,
+            meta,
             received: 0,
             refused: 0,
             queued: (0, 0),
@@ -151,6 +156,7 @@ impl EventLoop {
         // The last answers have to get through their sockets.
         sleep(PULSE / 2).await;
         self.disk.close()?;
+        self.known.save();
         tracing::info!("{} has shut down", self.facts.id);
         Ok(())
     }
@@ -170,6 +176,9 @@ impl EventLoop {
         if self.disk.wants_snapshot() {
             self.disk.snapshot(self.machine.snapshot());
         }
+        if self.outputs.calls.needs_numbers() {
+            self.outputs.calls.numbers = self.meta.reserve_numbers()?;
+        }
         Ok(())
     }
 
@@ -177,6 +186,7 @@ impl EventLoop {
         match control {
             Control::Disk(report) => {
                 if let Some(records) = self.disk.take(report)? {
+                    self.outputs.peers.note_synced(records);
                     self.machine.synced(self.now(), records, &mut self.outputs);
                 }
             }
@@ -185,7 +195,7 @@ impl EventLoop {
             Control::Open(answer) => drop(answer.send(self.outputs.calls.open())),
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
             Control::Stop => drop(self.stops_at.get_or_insert(Instant::now() + DRAIN)),
-            Control::Fail(error) => return Err(error),
+            Control::Refused(why) => return Err(self.meta.refuse(why)),
         }
         Ok(())
     }

@@ -11,11 +11,12 @@ use tonic::{Request, Response, Status, Streaming};
 use super::{Facts, known::Known, life, listener::Remote, outbound::Link};
 use crate::{
     error::printable,
-    proto::{Envelope, Hello, Nothing, peer_server::Peer},
+    proto::{Envelope, Hello, Nothing, Origin, Synced, peer_server::Peer, progress_server::Progress},
     tls, warn,
 };
 
 pub(super) const HELLO: &str = "synod-hello-bin";
+pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const MOST_ENVELOPE_BYTES: usize = 64 << 20;
 
 pub(super) struct Arrival {
@@ -36,21 +37,25 @@ impl Stream {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Service {
     pub(super) facts: Arc<Facts>,
     pub(super) to_node: mpsc::Sender<Arrival>,
     pub(super) known: Known,
+    pub(super) takes_replaced_disks: bool,
     /// The links to the peers; node 1 comes first.
     pub(super) wakers: Vec<Option<Arc<Link>>>,
 }
 
+fn metadata<M: Message + Default, T>(request: &Request<T>, name: &str) -> Option<M> {
+    M::decode(request.metadata().get_bin(name)?.to_bytes().ok()?).ok()
+}
+
 impl Service {
     fn admit<T>(&self, request: &Request<T>) -> Result<Hello, Status> {
-        let Facts { config, id, algorithm, .. } = &*self.facts;
-        let hello =
-            request.metadata().get_bin(HELLO).and_then(|hello| Hello::decode(hello.to_bytes().ok()?).ok());
-        let hello =
-            hello.ok_or_else(|| Status::invalid_argument(format!("the metadata {HELLO} has no Hello")))?;
+        let Facts { config, id, algorithm, members, .. } = &*self.facts;
+        let hello: Hello = metadata(request, HELLO)
+            .ok_or_else(|| Status::invalid_argument(format!("the metadata {HELLO} has no Hello")))?;
         let from = NodeId(hello.from);
         let certificate =
             request.extensions().get::<Remote>().and_then(|remote| remote.certificate.as_deref());
@@ -65,10 +70,25 @@ impl Service {
             let why = format!("this is {id} of the {algorithm} cluster {}, and not {meant}", config.name);
             return Err(Status::failed_precondition(why));
         }
+        let origin: Option<Origin> = metadata(request, ORIGIN);
+        if let Some(origin) = origin.as_ref().filter(|origin| origin.first_members != members.text) {
+            let theirs = printable(&origin.first_members);
+            return Err(Status::aborted(
+                members.differ((&id.to_string(), &members.text), (&from.to_string(), &theirs)),
+            ));
+        }
         if from == *id || config.member(from).is_none() {
             return Err(Status::failed_precondition(format!("{from} is no peer of {id} in its config")));
         }
-        self.known.admit(&hello).map(|()| hello)
+        self.known.admit(&hello, origin.as_ref(), self.takes_replaced_disks).map(|()| hello)
+    }
+}
+
+#[tonic::async_trait]
+impl Progress for Service {
+    async fn report(&self, request: Request<Synced>) -> Result<Response<Nothing>, Status> {
+        self.known.note_records(self.admit(&request)?.from, request.get_ref().records);
+        Ok(Response::new(Nothing {}))
     }
 }
 

@@ -1,11 +1,11 @@
 //! Remembers the peers of a node: the data folder of each, and its newest envelope.
 //!
 //! A node that has lost its folder has forgotten its votes and promises, and cannot tell that from its first boot. Its peers can. They keep
-//! the numbers of its folder in their file `peers`, and refuse another folder unless the operator says that the disk was replaced.
+//! the numbers of its folder in their file `peers`, and refuse another folder unless the operator says that the disk was replaced. They
+//! also keep its latest boot and the length of its log, and refuse a copy of the folder that lacks either.
 use std::{
     collections::{BTreeMap, HashMap},
-    fs,
-    io::{self, Write},
+    fs, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard},
 };
@@ -13,14 +13,17 @@ use std::{
 use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 use synod_runtime_driver::Parcel;
-use synod_runtime_log::{Identity, Owner};
+use synod_runtime_log::Identity;
 use tonic::Status;
 
-use super::life;
-use crate::{Config, Error, proto::Hello};
+use super::meta::write_json;
+use crate::{
+    Config, Error,
+    proto::{Hello, Origin},
+};
 
 const PEERS: &str = "peers";
-const IDENTITY: &str = "identity";
+pub(super) const IDENTITY: &str = "identity";
 
 #[derive(Clone)]
 pub(super) struct Known(Arc<Mutex<Peers>>);
@@ -32,10 +35,31 @@ struct Peers {
     newest: HashMap<u32, (u64, u64)>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 struct Folder {
     disk: u64,
     folder: u64,
+    /// The latest boot that was heard, and its stamp. The first release stores and sends no stamps.
+    #[serde(default)]
+    boots: u64,
+    #[serde(default)]
+    stamp: Option<u64>,
+    /// The folder has at least so many records. The file gets this when a peer boots, and when this node shuts down.
+    #[serde(default)]
+    records: u64,
+}
+
+impl Folder {
+    /// Says whether `new` is this folder, at the same boot or a later one.
+    fn leads_to(&self, new: &Folder, origin: Option<&Origin>) -> bool {
+        let has_all = |origin: &Origin| {
+            origin.records >= self.records
+                && origin.stamps.get(&self.boots).is_none_or(|stamp| Some(*stamp) == self.stamp)
+        };
+        (new.disk, new.folder) == (self.disk, self.folder)
+            && ((new.boots, new.stamp) == (self.boots, self.stamp)
+                || new.boots > self.boots && origin.is_none_or(has_all))
+    }
 }
 
 fn folders(data: &Path) -> io::Result<BTreeMap<u32, Folder>> {
@@ -45,7 +69,7 @@ fn folders(data: &Path) -> io::Result<BTreeMap<u32, Folder>> {
     }
 }
 
-fn identity(data: &Path) -> Option<Identity> {
+pub(super) fn identity(data: &Path) -> Option<Identity> {
     serde_json::from_slice(&fs::read(data.join(IDENTITY)).ok()?).ok()
 }
 
@@ -70,54 +94,56 @@ impl Known {
         self.lock().newest.insert(from.0, (parcel.life, parcel.sequence));
     }
 
-    /// Refuses a peer that has lost its folder, or has gone back to an older copy of it. A new folder is on the disk before its node is heard.
-    pub(super) fn admit(&self, &Hello { from, to, disk, folder, boots, .. }: &Hello) -> Result<(), Status> {
-        let (peers, new) = (&mut *self.lock(), Folder { disk, folder });
-        let is_older = peers.newest.get(&from).is_some_and(|newest| life(disk, boots) < newest.0);
-        match peers.folders.get(&from) {
-            Some(known) if *known == new && !is_older => return Ok(()),
-            Some(known) if disk <= known.disk => {
-                return Err(Status::data_loss(format!(
-                    "n{to} knows n{from} with another or a newer data folder, so this one lacks what the node has promised. Bring that \
-                     folder back, or start the node with --replaced-disk {}",
-                    known.disk.saturating_add(1)
-                )));
-            }
-            _ => {}
+    /// Refuses a peer that has lost its folder, or has gone back to an older copy of it. A boot is on the disk before its node is heard.
+    pub(super) fn admit(
+        &self,
+        &Hello { from, to, disk, folder, boots, .. }: &Hello,
+        origin: Option<&Origin>,
+        takes_replaced_disks: bool,
+    ) -> Result<(), Status> {
+        let stamp = origin.and_then(|origin| origin.stamps.get(&boots).copied());
+        let new = Folder { disk, folder, boots, stamp, records: origin.map_or(0, |origin| origin.records) };
+        let peers = &mut *self.lock();
+        let known = peers.folders.get(&from);
+        let known_disk = known.map_or(0, |known| known.disk);
+        let is_refused = match disk > known_disk {
+            true => !takes_replaced_disks,
+            false => known.is_some_and(|known| !known.leads_to(&new, origin)),
+        };
+        if is_refused {
+            let otherwise = match takes_replaced_disks {
+                true => format!("start the node with --replaced-disk {}", known_disk.saturating_add(1)),
+                false => {
+                    "go on without the node: a chain that has run without `rejoins` takes no replaced disk"
+                        .into()
+                }
+            };
+            return Err(Status::data_loss(format!(
+                "n{to} knows n{from} with another or a newer data folder, so this one lacks what the node has promised. Bring that \
+                 folder back, or {otherwise}"
+            )));
+        }
+        if known.is_some_and(|known| (known.disk, known.boots) == (disk, boots)) {
+            return Ok(());
         }
         let mut folders = peers.folders.clone();
         folders.insert(from, new);
-        write(&peers.data, &folders)
+        write_json(&peers.data, PEERS, &folders)
             .map_err(|error| Status::unavailable(format!("n{to} cannot write its file {PEERS}: {error}")))?;
         peers.folders = folders;
         Ok(())
     }
-}
 
-fn write(data: &Path, folders: &BTreeMap<u32, Folder>) -> io::Result<()> {
-    let aside = data.join(format!("{PEERS}.new"));
-    let mut file = fs::File::create(&aside)?;
-    file.write_all(&serde_json::to_vec(folders)?).and_then(|()| file.sync_all())?;
-    fs::rename(aside, data.join(PEERS))?;
-    if cfg!(unix) { fs::File::open(data)?.sync_all() } else { Ok(()) }
-}
-
-/// Moves the log into a folder `replaced-N`, if it is this node's and of an earlier disk than the operator names. The identity goes last, so
-/// that another start with the same option finishes what a crash has interrupted.
-pub(super) fn set_aside(data: &Path, owner: &Owner) -> io::Result<()> {
-    let is_replaced = |it: &Identity| {
-        (&it.cluster, it.node) == (&owner.cluster, owner.node) && Some(it.disk) < owner.replaced_disk
-    };
-    let Some(old) = identity(data).filter(is_replaced) else { return Ok(()) };
-    let aside = data.join(format!("replaced-{}", old.disk));
-    fs::create_dir_all(&aside)?;
-    for entry in fs::read_dir(data)? {
-        let name = entry?.file_name();
-        if ["log-", "snapshot-"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
-            fs::rename(data.join(&name), aside.join(&name))?;
-        }
+    /// The peer must have been admitted just now.
+    pub(super) fn note_records(&self, from: u32, records: u64) {
+        self.lock().folders.entry(from).and_modify(|known| known.records = known.records.max(records));
     }
-    fs::rename(data.join(IDENTITY), aside.join(IDENTITY))
+
+    /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are true too.
+    pub(super) fn save(&self) {
+        let peers = self.lock();
+        let _ = write_json(&peers.data, PEERS, &peers.folders);
+    }
 }
 
 /// The number that `--replaced-disk` needs next for a node, according to the data folders that are on this machine.
@@ -125,4 +151,12 @@ pub fn next_disk(config: &Config, id: NodeId) -> u64 {
     let own = config.member(id).and_then(|member| identity(&member.data)).map(|identity| identity.disk);
     let known = config.nodes.iter().filter_map(|peer| Some(folders(&peer.data).ok()?.get(&id.0)?.disk));
     known.chain(own).max().unwrap_or(0) + 1
+}
+
+/// Says whether the data folders of all peers have the node's latest boot. They must be on this machine.
+#[cfg(unix)]
+pub(crate) fn is_known_to_all(config: &Config, id: NodeId) -> bool {
+    let own = config.member(id).and_then(|member| identity(&member.data)).map(|it| (it.folder, it.boots));
+    let known = |data| folders(data).ok()?.get(&id.0).map(|it| (it.folder, it.boots));
+    own.is_some() && config.nodes.iter().all(|peer| peer.id == id || known(&peer.data) == own)
 }

@@ -16,16 +16,21 @@ use tokio::{
 };
 use tokio_rustls::rustls::{self, pki_types::CertificateDer};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::transport::{Server, server::Connected};
+use tonic::{
+    Request, Status,
+    service::interceptor::InterceptedService,
+    transport::{Server, server::Connected},
+};
 use tonic_health::server::HealthReporter;
 
 use super::{ask, event_loop::Control, inbound, services::Services};
 use crate::{
     Error,
+    client::{CLUSTER, other_cluster},
     metrics::to_prometheus,
     proto::{
         DESCRIPTORS, admin_server::AdminServer, calls_server::CallsServer, kv_server::KvServer,
-        peer_server::PeerServer,
+        peer_server::PeerServer, progress_server::ProgressServer,
     },
     tls::{self, PING_TIMEOUT, Tls},
     warn,
@@ -66,14 +71,25 @@ pub(super) fn serve(
         builder.register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
     };
     let unreflected = |error| Error::Machine(format!("reflection cannot be served: {error}"));
+    let facts = clients.facts.clone();
+    let is_meant = move |request: Request<()>| match request.metadata().get(CLUSTER) {
+        Some(meant) if meant.as_bytes() != facts.config.name.as_bytes() => Err(Status::permission_denied(
+            other_cluster(&facts.config.name, meant.to_str().unwrap_or_default()),
+        )),
+        _ => Ok(request),
+    };
+    let kv = KvServer::new(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES);
+    let admin = AdminServer::new(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES);
+    let calls = CallsServer::new(clients).max_decoding_message_size(MOST_REQUEST_BYTES);
     let router = Server::builder()
         .max_concurrent_streams(STREAMS_PER_CONNECTION)
         .http2_keepalive_interval(Some(5 * PING_TIMEOUT))
         .http2_keepalive_timeout(Some(5 * PING_TIMEOUT))
+        .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MOST_ENVELOPE_BYTES))
-        .add_service(KvServer::new(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES))
-        .add_service(AdminServer::new(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES))
-        .add_service(CallsServer::new(clients).max_decoding_message_size(MOST_REQUEST_BYTES))
+        .add_service(InterceptedService::new(kv, is_meant.clone()))
+        .add_service(InterceptedService::new(admin, is_meant.clone()))
+        .add_service(InterceptedService::new(calls, is_meant))
         .add_service(health_service)
         .add_service(reflection().build_v1().map_err(unreflected)?)
         .add_service(reflection().build_v1alpha().map_err(unreflected)?);

@@ -6,7 +6,7 @@ use std::{
     pin::Pin,
     sync::{
         Arc, Mutex,
-        atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
+        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed},
     },
     task::{Context, Poll},
     time::{Duration, Instant},
@@ -17,19 +17,23 @@ use synod_protocol::{Loss, NodeId};
 use synod_runtime_driver::Parcel;
 use tokio::{
     sync::{Notify, mpsc},
-    time::timeout,
+    task::JoinSet,
+    time::{sleep, timeout},
 };
-use tonic::{Code, Request, Status, metadata::MetadataValue, transport::Endpoint};
+use tonic::{
+    Code, Request, Status,
+    metadata::MetadataValue,
+    transport::{Channel, Endpoint},
+};
 
 use super::{
-    Facts,
     event_loop::Control,
-    inbound::{HELLO, MOST_ENVELOPE_BYTES},
+    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN},
 };
 use crate::{
-    Error,
+    Config, Error,
     error::reason,
-    proto::{Envelope, Hello, peer_client::PeerClient},
+    proto::{Envelope, Hello, Origin, Synced, peer_client::PeerClient, progress_client::ProgressClient},
     tls::{self, PING_TIMEOUT, Tls},
     warn,
 };
@@ -37,6 +41,58 @@ use crate::{
 /// The queue to one peer holds so many envelopes, and takes no further one beyond so many bytes.
 const QUEUE: (usize, usize) = (4_096, 32 << 20);
 const BACK_OFF: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(500));
+
+/// A node tells its peers at this interval how long its log is, if it has grown.
+const REPORT: Duration = Duration::from_millis(200);
+
+/// What a node says of itself when it calls a peer.
+#[derive(Clone)]
+pub(super) struct Greeting {
+    pub(super) hello: Hello,
+    pub(super) origin: Origin,
+}
+
+impl Greeting {
+    fn request<T>(&self, message: T) -> Request<T> {
+        let mut request = Request::new(message);
+        for (name, bytes) in [(HELLO, self.hello.encode_to_vec()), (ORIGIN, self.origin.encode_to_vec())] {
+            request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
+        }
+        request
+    }
+
+    /// The greeting for that node, and the way to it. `None`: it is this node.
+    fn to(
+        &self,
+        peer: NodeId,
+        config: &Config,
+        tls: Option<&Tls>,
+    ) -> Option<Result<(Greeting, Endpoint), Error>> {
+        let own = config.member(NodeId(self.hello.from)).filter(|own| own.id != peer)?;
+        let address = own.routes.get(&peer).unwrap_or(&config.member(peer)?.address);
+        let mut greeting = self.clone();
+        greeting.hello.to = peer.0;
+        Some(tls::endpoint(config, tls, peer, address).map(|endpoint| (greeting, endpoint)))
+    }
+}
+
+/// Opens an empty stream to each peer, and returns the errors of those that answer in time.
+pub(super) async fn greet(
+    config: &Config,
+    tls: Option<&Tls>,
+    greeting: &Greeting,
+    patience: Duration,
+) -> Result<Vec<Status>, Error> {
+    let mut calls = JoinSet::new();
+    for peer in config.nodes.iter().filter_map(|peer| greeting.to(peer.id, config, tls)) {
+        let (greeting, endpoint) = peer?;
+        calls.spawn(timeout(patience, async move {
+            let mut client = PeerClient::new(endpoint.connect().await.ok()?);
+            client.deliver(greeting.request(tokio_stream::empty::<Envelope>())).await.err()
+        }));
+    }
+    Ok(calls.join_all().await.into_iter().flatten().flatten().collect())
+}
 
 pub(super) struct Peers {
     id: NodeId,
@@ -54,6 +110,8 @@ pub(super) struct Link {
     /// Streams are numbered, because tonic may still poll one whose call has failed.
     stream: AtomicUsize,
     wake: Notify,
+    /// How many records of this node are durable, or 0 before its first sync.
+    synced: AtomicU64,
 }
 
 impl Link {
@@ -75,29 +133,29 @@ impl Link {
 
 impl Peers {
     pub(super) fn start(
-        facts: &Facts,
+        config: &Config,
         tls: Option<&Tls>,
-        hello: &Hello,
+        greeting: &Greeting,
         control: &mpsc::UnboundedSender<Control>,
     ) -> Result<Peers, Error> {
-        let Facts { config, id, .. } = facts;
         let mut links = Vec::new();
         for peer in &config.nodes {
-            if peer.id == *id {
+            let Some((greeting, endpoint)) = greeting.to(peer.id, config, tls).transpose()? else {
                 links.push(None);
                 continue;
-            }
-            let address =
-                config.member(*id).and_then(|own| own.routes.get(&peer.id)).unwrap_or(&peer.address);
+            };
             let (sender, queue) = mpsc::channel(QUEUE.0);
             let (queue, is_up, wake) = (Mutex::new(queue), true.into(), Notify::new());
-            let link = Arc::new(Link { queue, bytes: 0.into(), is_up, stream: 0.into(), wake });
-            let (endpoint, hello) =
-                (tls::endpoint(config, tls, peer.id, address)?, Hello { to: peer.id.0, ..hello.clone() });
-            tokio::spawn(keep_open(link.clone(), endpoint, hello, control.clone()));
+            let link =
+                Arc::new(Link { queue, bytes: 0.into(), is_up, stream: 0.into(), wake, synced: 0.into() });
+            tokio::spawn(keep_open(link.clone(), endpoint, greeting, control.clone()));
             links.push(Some((sender, link)));
         }
-        Ok(Peers { id: *id, links, sent: 0, dropped: 0 })
+        Ok(Peers { id: NodeId(greeting.hello.from), links, sent: 0, dropped: 0 })
+    }
+
+    pub(super) fn note_synced(&self, records: u64) {
+        self.links.iter().flatten().for_each(|(_, link)| link.synced.store(records, Relaxed));
     }
 
     pub(super) fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
@@ -161,17 +219,17 @@ impl tokio_stream::Stream for Envelopes {
 async fn keep_open(
     link: Arc<Link>,
     endpoint: Endpoint,
-    hello: Hello,
+    greeting: Greeting,
     control: mpsc::UnboundedSender<Control>,
 ) {
-    let (peer, mut pause) = (NodeId(hello.to), BACK_OFF.0);
+    let (peer, mut pause) = (NodeId(greeting.hello.to), BACK_OFF.0);
     let address = endpoint.uri().authority().map(ToString::to_string).unwrap_or_default();
     for attempt in 0_u64.. {
         let began = Instant::now();
-        let status = deliver(&link, &endpoint, &hello).await;
+        let status = deliver(&link, &endpoint, &greeting).await;
         link.go_down();
         if status.code() == Code::DataLoss {
-            let _ = control.send(Control::Fail(Error::Setup(reason(&status))));
+            let _ = control.send(Control::Refused(reason(&status)));
             return;
         }
         // Nodes that start together do not all listen at once.
@@ -186,19 +244,35 @@ async fn keep_open(
 }
 
 /// Opens a stream, and returns why it ended.
-async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, hello: &Hello) -> Status {
+async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> Status {
     let open = async {
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
-        let mut request = Request::new(Envelopes(link.clone(), link.stream.load(Relaxed)));
-        request.metadata_mut().insert_bin(HELLO, MetadataValue::from_bytes(&hello.encode_to_vec()));
-        PeerClient::new(channel).deliver(request).await
+        let request = greeting.request(Envelopes(link.clone(), link.stream.load(Relaxed)));
+        PeerClient::new(channel.clone()).deliver(request).await.map(|answers| (answers.into_inner(), channel))
     };
-    let mut answers = match timeout(2 * PING_TIMEOUT, open).await {
-        Ok(Ok(answers)) => answers.into_inner(),
+    let (mut answers, channel) = match timeout(2 * PING_TIMEOUT, open).await {
+        Ok(Ok(opened)) => opened,
         Ok(Err(status)) => return status,
         Err(_) => return Status::unavailable("it does not answer"),
     };
     link.is_up.store(true, Relaxed);
-    tracing::info!("n{} is reached", hello.to);
-    answers.message().await.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
+    tracing::info!("n{} is reached", greeting.hello.to);
+    let end = tokio::select! {
+        end = answers.message() => end,
+        () = report(link, channel, greeting) => answers.message().await,
+    };
+    end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
+}
+
+/// Tells the peer how long the log is, until a call fails. A peer of the first release fails the first one.
+async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
+    let (mut client, mut told) = (ProgressClient::new(channel), 0);
+    loop {
+        sleep(REPORT).await;
+        let records = link.synced.load(Relaxed);
+        if records > told && client.report(greeting.request(Synced { records })).await.is_err() {
+            return;
+        }
+        told = records;
+    }
 }

@@ -9,7 +9,7 @@ use synod_protocol::NodeId;
 use synod_runtime_driver::record_fault;
 use tokio::{sync::watch, time::Instant};
 
-use super::{Dice, Plan, Proxies, Report, proxy::State, wait_until};
+use super::{Dice, Plan, Proxies, Report, mistakes::Operator, proxy::State, wait_until};
 use crate::{Error, Local, client::Connections};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,15 +24,35 @@ pub enum Fault {
     Delay,
     /// The connections of some nodes are closed again and again, with the messages in them.
     Loss,
+    /// The data folder is taken from a running node, which must end. Started with an empty one, it must be refused.
+    LostFolder,
+    /// A node is started with a copy of its data folder from one boot ago, and must be refused.
+    OldCopy,
+    /// A node with a sound data folder is started with `--replaced-disk`, and must keep the folder.
+    ReplacedDisk,
 }
 
 impl Fault {
+    /// The faults of machines and networks.
     pub const ALL: [Fault; 6] =
         [Fault::Crash, Fault::Pause, Fault::Partition, Fault::OneWay, Fault::Delay, Fault::Loss];
 
-    /// The simulator has the same names.
+    /// The mistakes of an operator. Each strikes alone.
+    pub const MISTAKES: [Fault; 3] = [Fault::LostFolder, Fault::OldCopy, Fault::ReplacedDisk];
+
+    /// The simulator has the same names for [`Fault::ALL`].
     pub fn name(self) -> &'static str {
-        ["crash", "pause", "partition", "one-way", "delay", "loss"][self as usize]
+        [
+            "crash",
+            "pause",
+            "partition",
+            "one-way",
+            "delay",
+            "loss",
+            "lost-folder",
+            "old-copy",
+            "replaced-disk",
+        ][self as usize]
     }
 }
 
@@ -77,6 +97,13 @@ impl<'a> Nemesis<'a> {
             let (mut resets, mut has_struck) = (Vec::new(), false);
             for _ in 0..1 + u64::from(self.dice.below(3) == 0) {
                 let Some(fault) = self.draw() else { break };
+                if Fault::MISTAKES.contains(&fault) {
+                    match has_struck {
+                        true => self.deck.push(fault),
+                        false => self.err(fault, leader, report, tell).await?,
+                    }
+                    break;
+                }
                 let victims = self.victims(fault, leader);
                 *report.faults.entry(fault).or_default() += 1;
                 let what = self.strike(fault, &victims, report);
@@ -98,6 +125,25 @@ impl<'a> Nemesis<'a> {
         }
         if plan.faults.contains(&Fault::Crash) {
             let what = self.strike(Fault::Crash, &self.all(), report);
+            tell(&what);
+        }
+        self.repair(report)
+    }
+
+    /// Makes an operator's mistake, at the leader two times out of three, and starts the node again.
+    async fn err(
+        &mut self,
+        fault: Fault,
+        leader: Option<NodeId>,
+        report: &mut Report,
+        tell: &mut dyn FnMut(&str),
+    ) -> Result<(), Error> {
+        let (config, connections) = (&self.plan.config, self.connections);
+        let any = NodeId(1 + self.dice.below(config.nodes.len() as u64) as u32);
+        let id = leader.filter(|_| self.dice.below(3) > 0).unwrap_or(any);
+        let mut operator = Operator { config, local: &mut self.local, connections, report, id };
+        if let Some(what) = operator.err(fault).await? {
+            *report.faults.entry(fault).or_default() += 1;
             tell(&what);
         }
         self.repair(report)
@@ -187,6 +233,7 @@ impl<'a> Nemesis<'a> {
                 format!("messages to and from {hit} are {} ms late", delay.as_millis())
             }
             Fault::Loss => format!("the connections of {hit} break again and again"),
+            Fault::LostFolder | Fault::OldCopy | Fault::ReplacedDisk => unreachable!("mistakes strike alone"),
         }
     }
 

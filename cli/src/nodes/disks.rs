@@ -1,0 +1,96 @@
+//! Lost disks of real nodes: the settings that they call for, which nodes can survive one, and the advice for those that cannot.
+use anyhow::anyhow;
+use serde_json::Value as Json;
+use synod_lab::Entry;
+use synod_protocol::NodeId;
+use synod_runtime::{Error, LogError};
+use synod_simulator::Fault;
+
+use super::node_id;
+use crate::failure::Failure;
+
+/// The value of `--replaced-disk`: `1`, or `n2:1`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Replaced {
+    /// `None`: whichever node gets the option.
+    pub(super) node: Option<NodeId>,
+    pub(super) disk: u64,
+}
+
+pub(super) fn replaced(text: &str) -> Result<Replaced, String> {
+    let (node, disk) = text.split_once(':').map_or((None, text), |(node, disk)| (Some(node), disk));
+    let disk = disk.parse().ok().filter(|disk| (1..=1_000).contains(disk));
+    let disk = disk.ok_or("write a whole number from 1 to 1000, alone or behind its node: n2:1")?;
+    Ok(Replaced { node: node.map(node_id).transpose()?.map(NodeId), disk })
+}
+
+/// The settings that `Simulated::losing_disks` changes, by name and with their new values.
+pub(super) fn settings(entry: &Entry, nodes: u32) -> Vec<(String, Json)> {
+    let calm = synod_simulator::Config { nodes, ..synod_simulator::Config::new(0) };
+    let losing = calm.clone().with_faults(&[Fault::Wipe]);
+    changes("", &(entry.subject.node)(&calm), &(entry.subject.node)(&losing))
+}
+
+fn changes(name: &str, before: &Json, after: &Json) -> Vec<(String, Json)> {
+    match after {
+        _ if before == after => Vec::new(),
+        Json::Object(fields) => fields
+            .iter()
+            .flat_map(|(field, after)| changes(&format!("{name}.{field}"), &before[field], after))
+            .collect(),
+        _ => vec![(name.trim_start_matches('.').to_owned(), after.clone())],
+    }
+}
+
+/// Says why this node cannot join anew after the loss of its disk, if it cannot.
+pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId) -> Option<String> {
+    let algorithm = entry.name();
+    let setting = |name: &str| name.split('.').fold(node_config, |json, field| &json[field]);
+    if !entry.subject.faults.contains(&Fault::Wipe) {
+        return Some(format!(
+            "a node of {algorithm} cannot join anew after the loss of its disk; go on without {id}"
+        ));
+    }
+    // The settings may name other masters than those that the simulator spares.
+    let keeps_its_disk = match (setting("master"), setting("masters.members")) {
+        (Json::Number(master), _) => *master == id.0.into(),
+        (_, Json::Array(masters)) => masters.contains(&id.0.into()),
+        _ => {
+            let tolerance = (entry.subject.tolerance)(&Default::default(), nodes);
+            tolerance.spared.contains(&id) || tolerance.keep_disks.contains(&id)
+        }
+    };
+    if keeps_its_disk {
+        return Some(format!(
+            "{id} is a master of this {algorithm} cluster, and cannot join anew after the loss of its disk: no server knows what it decided"
+        ));
+    }
+    // One of two nodes is no majority. It is enough only where the other may be a spare, or where it has a replica of each key.
+    let has_spares = setting("spares").as_array().is_some_and(|spares| !spares.is_empty());
+    if nodes <= 2 && !has_spares && setting("replicas").as_u64() < Some(2) {
+        return Some(format!(
+            "{id} cannot join anew after the loss of its disk: too few other nodes are left to let it in"
+        ));
+    }
+    let (name, value) = settings(entry, nodes).into_iter().find(|(name, value)| setting(name) != value)?;
+    Some(format!(
+        "a node of {algorithm} can join anew after the loss of its disk only with the setting {name} = {value}"
+    ))
+}
+
+/// The errors about lost data advise `--replaced-disk`. This puts the obstacle in the place of that advice.
+pub(super) fn advise(error: Error, obstacle: Option<String>) -> Failure {
+    let text = error.to_string();
+    let before = |advice| text.split_once(advice).map(|(facts, _)| facts);
+    let facts = match &error {
+        Error::Refused(_) => before(", or start the node with"),
+        Error::Log(LogError::Damaged { .. }) => before(": start it with"),
+        Error::Log(LogError::Foreign { .. }) => before(", or move the folder").or(before(", or replace the")),
+        _ => None,
+    };
+    let failure = Failure::from(error);
+    match facts.zip(obstacle) {
+        Some((facts, obstacle)) => Failure { error: anyhow!("{facts}; {obstacle}"), ..failure },
+        None => failure,
+    }
+}

@@ -1,0 +1,49 @@
+//! The first members of a cluster, as the algorithm's settings name them.
+//!
+//! By default they are all nodes of the config. So a config with further nodes describes another cluster, whose quorums need not meet those
+//! of the first one. Each data folder keeps the first members, and peers compare them.
+use serde_json::Value as Json;
+
+use super::NodeOptions;
+
+/// The settings that give nodes their parts. `spares` and `workers` are not among them, because a cluster may get more of those.
+const SETTINGS: [&str; 6] =
+    ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
+
+pub(super) struct FirstMembers {
+    /// Data folders hold this text, and peers compare it, so its form must never change: `members = [1,2,3]`.
+    pub(super) text: String,
+    way_to_grow: String,
+}
+
+/// Finds a setting by a name such as `chain.servers`.
+pub(super) fn setting<'a>(node_config: &'a Json, name: &str) -> Option<&'a Json> {
+    name.split('.').try_fold(node_config, |json, field| json.get(field))
+}
+
+impl FirstMembers {
+    pub(super) fn of(NodeOptions { config, algorithm, node_config, .. }: &NodeOptions) -> FirstMembers {
+        let line = |name| Some(format!("{name} = {}", setting(node_config, name)?));
+        let lines: Vec<_> = SETTINGS.into_iter().filter_map(line).collect();
+        let text =
+            if lines.is_empty() { format!("nodes = {}", config.nodes.len()) } else { lines.join(", ") };
+        let change = if algorithm == "raft" { "`synod admin members`" } else { "`synod call`" };
+        let way_to_grow = match node_config.get("spares") {
+            Some(_) => format!(
+                "To grow a cluster, write its first `members` under [settings], list the new nodes there as `spares`, and add them with {change}"
+            ),
+            None => {
+                format!("A cluster of {algorithm} cannot change its nodes: use the config that it began with")
+            }
+        };
+        FirstMembers { text, way_to_grow }
+    }
+
+    /// The error for two that name other first members.
+    pub(super) fn differ(&self, (one, its): (&str, &str), (other, others): (&str, &str)) -> String {
+        format!(
+            "the first members differ: {one} has `{its}`, and {other} has `{others}`. {}",
+            self.way_to_grow
+        )
+    }
+}

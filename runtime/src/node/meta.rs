@@ -1,0 +1,112 @@
+//! The file `meta` of a data folder: the facts by which a node and its peers notice an operator's mistake.
+//!
+//! A folder of an earlier release has no such file, and gets one at its next boot.
+use std::{
+    collections::BTreeMap,
+    fs,
+    hash::{BuildHasher, RandomState},
+    io::{self, Write},
+    ops::Range,
+    path::{Path, PathBuf},
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use serde::{Deserialize, Serialize};
+use synod_runtime_log::Identity;
+
+use crate::Error;
+
+const META: &str = "meta";
+/// A folder keeps the stamps of so many boots.
+const STAMPS: usize = 32;
+/// One write of the file reserves so many numbers for sessions.
+const NUMBERS: u64 = 1 << 12;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Meta {
+    #[serde(skip)]
+    data: PathBuf,
+    /// This is `folder` of the identity. The file does not count beside another identity.
+    folder: u64,
+    /// `None`: the node has not yet compared its first members with those of its peers.
+    pub(super) first_members: Option<String>,
+    /// A random number for each of the latest boots. Two copies of a folder differ in these.
+    pub(super) stamps: BTreeMap<u64, u64>,
+    /// No session from this folder has this number, or a higher one.
+    sessions_below: u64,
+    /// The node has run in a chain without `rejoins`. The master of such a chain takes a replaced disk for the server's first one.
+    pub(super) ran_without_rejoins: bool,
+    /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
+    pub(super) refused: Option<String>,
+}
+
+impl Meta {
+    pub(super) fn read(data: &Path, identity: &Identity) -> Result<Meta, Error> {
+        let path = data.join(META);
+        let meta = match fs::read(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Meta::default()),
+            bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice::<Meta>(&bytes)?)),
+        };
+        let unread =
+            |error| Error::Machine(format!("{}: {error}; remove it to go on without it", path.display()));
+        let meta = Some(meta.map_err(unread)?).filter(|meta| meta.folder == identity.folder);
+        Ok(Meta { data: data.to_owned(), folder: identity.folder, ..meta.unwrap_or_default() })
+    }
+
+    pub(super) fn write(&self) -> Result<(), Error> {
+        write_json(&self.data, META, self).map_err(Error::file(&self.data.join(META)))
+    }
+
+    pub(super) fn stamp(&mut self, boots: u64) {
+        self.stamps.insert(boots, RandomState::new().hash_one(boots));
+        while self.stamps.len() > STAMPS {
+            self.stamps.pop_first();
+        }
+    }
+
+    /// Reserves numbers for sessions, and writes the file.
+    pub(super) fn reserve_numbers(&mut self) -> Result<Range<u64>, Error> {
+        let clock = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
+        let numbers = numbers(self.sessions_below, clock, RandomState::new().hash_one(clock) as u16);
+        self.sessions_below = numbers.end;
+        self.write().map(|()| numbers)
+    }
+
+    /// Notes that a peer has refused the folder, and returns the error with which the node ends.
+    pub(super) fn refuse(&mut self, why: String) -> Error {
+        self.refused = Some(why.clone());
+        // The peer's reason matters more to the operator than a failed write, and the peer will refuse the folder again.
+        let _ = self.write();
+        Error::Refused(why)
+    }
+}
+
+/// The numbers ascend by the folder if the clock is set back, and by the clock if the folder is lost or is an old copy. A node uses far
+/// less than one number in a microsecond. If both go back, the jitter makes it unlikely that a number repeats.
+fn numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
+    let first = sessions_below.max(clock_micros).saturating_add(1 + u64::from(jitter));
+    first..first.saturating_add(NUMBERS)
+}
+
+/// Replaces a file of the data folder, so that a crash leaves the old one or the new one.
+pub(super) fn write_json(data: &Path, name: &str, content: &impl Serialize) -> io::Result<()> {
+    let aside = data.join(format!("{name}.new"));
+    let mut file = fs::File::create(&aside)?;
+    file.write_all(&serde_json::to_vec(content)?).and_then(|()| file.sync_all())?;
+    fs::rename(aside, data.join(name))?;
+    if cfg!(unix) { fs::File::open(data)?.sync_all() } else { Ok(()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_ascend_if_either_the_folder_or_the_clock_goes_back() {
+        let first = numbers(0, 5_000_000, u16::MAX);
+        assert!(numbers(first.end, 0, 0).start >= first.end, "the clock is set back");
+        assert!(numbers(0, 5_100_000, 0).start >= first.end, "the folder is lost, and 0.1 s have passed");
+        assert!(numbers(0, 0, 0).start > 0, "no call has the number 0");
+    }
+}

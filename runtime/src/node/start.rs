@@ -1,0 +1,184 @@
+//! Opens the data folder of a node, after the checks that keep an operator's mistake from losing writes.
+use std::{fs, io, ops::Range, path::Path, sync::Arc, time::Duration};
+
+use synod_runtime_log::{Folder, Identity, Log, LogError, Opened, Owner, Replay};
+use tonic::{Code, Status};
+
+use super::{
+    NodeOptions,
+    known::{IDENTITY, identity},
+    members::{FirstMembers, setting},
+    meta::Meta,
+    outbound::Greeting,
+};
+use crate::{
+    Error,
+    error::reason,
+    proto::{Hello, Origin},
+    tls::PING_TIMEOUT,
+    warn,
+};
+
+/// An ordinary restart waits only so long for a peer that hangs. If that peer refuses the folder later, the node ends then.
+const BRIEFLY: Duration = Duration::from_millis(300);
+
+pub(super) struct Start<'a> {
+    pub(super) options: &'a NodeOptions,
+    pub(super) data: &'a Path,
+    pub(super) folder: Arc<dyn Folder>,
+    pub(super) segment_bytes: usize,
+    pub(super) members: &'a FirstMembers,
+    pub(super) greet: Greet<'a>,
+}
+
+/// Greets the peers, and returns the refusals of those that answer in this time.
+type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<Status>, Error>;
+
+pub(super) struct Started {
+    pub(super) opened: Opened,
+    pub(super) meta: Meta,
+    pub(super) greeting: Greeting,
+    /// The first numbers for sessions.
+    pub(super) numbers: Range<u64>,
+}
+
+/// Takes any content, so that only the files and their checksums are checked.
+struct Unread;
+
+impl Replay for Unread {
+    fn snapshot(&mut self, _: &[u8]) -> Result<(), String> {
+        Ok(())
+    }
+
+    fn record(&mut self, _: &[u8]) -> Result<(), String> {
+        Ok(())
+    }
+}
+
+impl Start<'_> {
+    pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<Started, Error> {
+        let NodeOptions { id, replaced_disk, .. } = *self.options;
+        let own = self.stored(self.data, id.0).transpose()?;
+        self.check_first_members(own.as_ref().map(|(_, meta)| meta))?;
+        let Some((identity, meta)) = own else { return self.join(replaced_disk, replay) };
+        let is_asked = replaced_disk > Some(identity.disk);
+        if is_asked && (meta.refused.is_some() || !self.is_sound()?) {
+            set_aside(self.data, identity.disk).map_err(Error::file(self.data))?;
+            return self.join(replaced_disk, replay);
+        }
+        if let Some(why) = meta.refused {
+            return Err(Error::Refused(why));
+        }
+        if is_asked {
+            warn(&format!("the data folder of {id} is sound, so --replaced-disk leaves it alone"));
+        }
+        self.join(None, replay).map_err(|error| match error {
+            Error::Log(LogError::Damaged { path, offset, what }) if is_asked => Error::Machine(format!(
+                "{}, offset {offset}: {what}. Its checksums are right, so another release may have written it. To replace it all the \
+                 same, move the folder away",
+                path.display()
+            )),
+            other => other,
+        })
+    }
+
+    /// Reads what a data folder says of itself, if it is that node's of this cluster.
+    fn stored(&self, data: &Path, node: u32) -> Option<Result<(Identity, Meta), Error>> {
+        let NodeOptions { config, algorithm, .. } = self.options;
+        let is_its = |it: &Identity| (&it.cluster, &it.algorithm, it.node) == (&config.name, algorithm, node);
+        let identity = identity(data).filter(is_its)?;
+        Some(Meta::read(data, &identity).map(|meta| (identity, meta)))
+    }
+
+    /// A folder that has no first members yet goes by those of the peers' folders on this machine, whose nodes may be down.
+    fn check_first_members(&self, own: Option<&Meta>) -> Result<(), Error> {
+        let check = |data: &Path, stored: &str| {
+            let (folder, ours) = (format!("the data folder {}", data.display()), &*self.members.text);
+            match stored == ours {
+                true => Ok(()),
+                false => Err(Error::Setup(self.members.differ((&folder, stored), ("the config", ours)))),
+            }
+        };
+        if let Some(stored) = own.and_then(|meta| meta.first_members.as_ref()) {
+            return check(self.data, stored);
+        }
+        self.options.config.nodes.iter().try_for_each(|peer| {
+            let stored = self.stored(&peer.data, peer.id.0).and_then(|it| it.ok()?.1.first_members);
+            stored.map_or(Ok(()), |stored| check(&peer.data, &stored))
+        })
+    }
+
+    /// A folder is sound if it has records, all its checksums are right, and no peer that is up refuses it.
+    fn is_sound(&self) -> Result<bool, Error> {
+        match self.boot(None, &mut Unread) {
+            Err(Error::Log(LogError::Damaged { .. })) => Ok(false),
+            Err(error) => Err(error),
+            Ok(Started { opened, greeting, .. }) => Ok(opened.log.records() > 0
+                && (self.greet)(&greeting, PING_TIMEOUT)?
+                    .iter()
+                    .all(|refusal| refusal.code() != Code::DataLoss)),
+        }
+    }
+
+    /// Boots, and shows the folder to the peers before the node takes part. Otherwise new nodes could elect a leader among themselves, and
+    /// an old copy could answer clients, before a refusal arrives.
+    fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
+        let mut started = self.boot(replaced_disk, replay)?;
+        let is_new = started.meta.first_members.is_none();
+        for refusal in (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })? {
+            match refusal.code() {
+                // A peer with a wrong config must not keep an old member down. They refuse each other's streams.
+                Code::Aborted if is_new => return Err(Error::Setup(reason(&refusal))),
+                Code::DataLoss => return Err(started.meta.refuse(reason(&refusal))),
+                _ => {}
+            }
+        }
+        if is_new {
+            started.meta.first_members = Some(self.members.text.clone());
+            started.meta.write()?;
+        }
+        Ok(started)
+    }
+
+    fn boot(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
+        let NodeOptions { config, id, algorithm, node_config, .. } = self.options;
+        let owner =
+            Owner { cluster: config.name.clone(), algorithm: algorithm.clone(), node: id.0, replaced_disk };
+        let opened = Log::open(self.folder.clone(), &owner, self.segment_bytes, replay)?;
+        let (&Identity { disk, folder, boots, .. }, records) = (&opened.identity, opened.log.records());
+        let mut meta = Meta::read(self.data, &opened.identity)?;
+        for name in ["rejoins", "chain.rejoins"] {
+            // The release that wrote no stamps had `rejoins` only where the config said so.
+            let had_default =
+                meta.stamps.is_empty() && records > 0 && config.settings.iter().all(|(set, _)| set != name);
+            meta.ran_without_rejoins |=
+                setting(node_config, name).is_some_and(|it| it != true || had_default);
+        }
+        meta.stamp(boots);
+        let numbers = meta.reserve_numbers()?;
+        let Owner { cluster, algorithm, .. } = owner;
+        let greeting = Greeting {
+            hello: Hello { cluster, algorithm, from: id.0, to: 0, disk, folder, boots },
+            origin: Origin {
+                first_members: self.members.text.clone(),
+                stamps: meta.stamps.clone().into_iter().collect(),
+                records,
+            },
+        };
+        Ok(Started { opened, meta, greeting, numbers })
+    }
+}
+
+/// Moves the log into a folder `replaced-N`. The identity goes last, so that another start with the same option finishes what a crash has
+/// interrupted.
+fn set_aside(data: &Path, disk: u64) -> io::Result<()> {
+    let aside = data.join(format!("replaced-{disk}"));
+    fs::create_dir_all(&aside)?;
+    for entry in fs::read_dir(data)? {
+        let name = entry?.file_name();
+        if ["log-", "snapshot-"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            fs::rename(data.join(&name), aside.join(&name))?;
+        }
+    }
+    fs::rename(data.join(IDENTITY), aside.join(IDENTITY))
+}
