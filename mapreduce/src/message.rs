@@ -32,6 +32,8 @@ pub enum Message<J: Job> {
     /// Carry this out, and drop what you are busy with.
     Assign(Order<J>),
     /// The coordinator has heard how this attempt ended, or does not want it any more.
+    ///
+    /// The attempt's number ties it to the worker's report. No number is used twice, so a late one ends no other attempt.
     Release { attempt: Attempt },
     /// All jobs before this one are over: nobody will read their regions.
     Forget { before: JobId },

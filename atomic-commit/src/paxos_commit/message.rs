@@ -76,7 +76,8 @@ pub enum Body {
     /// A participant has the decision on disk. A transaction has one decision, so this counts for any leader at any time.
     Ack,
     /// All participants have the decision on disk, so acceptors may forget the transaction when its client has made a
-    /// later call.
+    /// later call. The transaction's name ties it to the acknowledgements, and it stays true however late it comes. An acceptor that
+    /// has nothing of the transaction ignores it.
     Forget,
 }
 

@@ -36,6 +36,7 @@ pub enum Body {
     VoteYes {
         reads: Vec<List>,
     },
+    /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender never votes yes.
     VoteNo,
     /// All voted yes.
     PreCommit,

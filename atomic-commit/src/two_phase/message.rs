@@ -22,11 +22,16 @@ pub enum Body {
     ///
     /// The transaction's name ties a vote to its `Prepare`. The name has the coordinator's life in it, which is durable before
     /// the `Prepare` leaves, and a call runs once in a life. Only a lost disk repeats a name, and the protocol does not survive one.
-    VoteYes {
-        reads: Vec<List>,
-    },
+    VoteYes { reads: Vec<List> },
+    /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender never votes yes.
     VoteNo,
+    /// The decision, also as the answer to `Inquire`. The transaction's name ties it to the question. A commit is durable before
+    /// anybody is told, so it stays true however late it comes.
     Commit,
+    /// The decision, also as the answer to `Inquire`, tied to the question as `Commit` is.
+    ///
+    /// A coordinator also presumes it for a commit that it has forgotten, if the question was late. That does no harm: it forgets
+    /// only when every participant has the commit on disk, and a participant that is not prepared ignores an abort.
     Abort,
     /// A participant has the commit on disk. (An abort is not acknowledged: a participant that missed it asks, and is
     /// told the same.) It is tied to its transaction as a vote is, and stays true however late it comes.

@@ -14,6 +14,7 @@ mod outdated;
 mod paper_paxos_commit;
 mod paper_three_phase;
 mod paper_two_phase;
+mod refusals;
 mod script;
 mod two_commands;
 mod watch;

@@ -4,7 +4,7 @@ use synod_atomic_commit::{
     Ballot, Close, MicroOp, Past, Protocol, TxnId,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage},
 };
-use synod_protocol::Effect;
+use synod_protocol::{Effect, Message as _};
 
 use crate::cluster::{Cluster, append, asked, n};
 
@@ -141,4 +141,15 @@ fn who_is_not_prepared_begins_nothing_outdated() {
     cluster.fire(2, "Lead", about);
     assert!(cluster.network.is_empty() && !cluster.is_armed(2, "Lead", about));
     assert!(cluster.node(2).persistent().is_outdated(about));
+}
+
+#[test]
+fn a_late_forget_changes_nothing() {
+    let mut cluster = told_by_one_who_is_gone();
+    lead(&mut cluster);
+    cluster.call(1, 3, 4, &[append(0, 4)]);
+    cluster.deliver_if(|envelope| envelope.message.kind() != "Phase2b");
+    let before = cluster.node(1).clone();
+    cluster.hand(3, 1, PaxosCommitMessage { txn: first().1, body: Body::Forget });
+    assert_eq!(*cluster.node(1), before);
 }

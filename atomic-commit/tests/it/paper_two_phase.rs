@@ -219,3 +219,14 @@ fn nonsense_is_ignored() {
     assert!(cluster.noted(3, &CommitEvent::IgnoredNonsense { from: n(1) }));
     assert!(!cluster.is_prepared(2, txn(3, 1, 1)) && !cluster.is_prepared(3, txn(3, 1, 1)));
 }
+
+/// A question that arrives after the commit is forgotten is answered with an abort, which finds nobody prepared.
+#[test]
+fn a_late_presumed_abort_undoes_nothing() {
+    let mut cluster = promised();
+    cluster.deliver();
+    cluster.hand(2, 1, TwoPhaseMessage { txn: txn(3, 1, 1), body: Body::Inquire });
+    assert_eq!(cluster.deliver_kind("Abort"), 1);
+    assert!(!cluster.noted(2, &CommitEvent::Learned { txn: txn(3, 1, 1), decision: Decision::Abort }));
+    assert_eq!(cluster.list(1), [7]);
+}

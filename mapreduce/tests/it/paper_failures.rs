@@ -318,3 +318,15 @@ fn strangers_are_ignored() {
     assert_eq!(cluster.records(1), before);
     assert_eq!((cluster.times("ignored_nonsense"), cluster.times("fenced_off")), (3, 1));
 }
+
+#[test]
+fn a_late_release_ends_no_other_attempt() {
+    let mut cluster = Cluster::new(1);
+    cluster.call(1, 1, 1, count(1, "a"));
+    cluster.deliver();
+    cluster.work(2);
+    cluster.beat(&[2]);
+    assert_eq!(cluster.in_progress(), [(2, Phase::Reduce, 0)]);
+    cluster.hand(1, 2, Wire::Release { attempt: Attempt(1) });
+    assert!(cluster.is_working(2));
+}
