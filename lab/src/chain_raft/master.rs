@@ -207,6 +207,11 @@ impl Master {
 }
 
 impl chain::Master<Store> for Master {
+    /// Only real nodes can change their settings, and they refuse a replaced disk in a cluster that has run without `rejoins`.
+    fn names_every_disk(&self) -> bool {
+        self.config.chain.rejoins
+    }
+
     type Out = Effects<ChainRaftNode>;
 
     fn decided(&self) -> &Configurations {
