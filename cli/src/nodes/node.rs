@@ -73,7 +73,9 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     }
     let replaced_disk = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id)).map(|it| it.disk);
     let obstacle = disks::obstacle(entry, &node_config, config.nodes.len() as u32, id);
-    if let Some(why) = obstacle.as_ref().filter(|_| replaced_disk.is_some()) {
+    // The option may be left over from a replacement that is long done.
+    let is_new = replaced_disk.is_some_and(|disk| disk >= synod_runtime::next_disk(&config, id));
+    if let Some(why) = obstacle.as_ref().filter(|_| is_new) {
         return Err(Failure::usage(anyhow!("{why}")));
     }
     synod_runtime::log_to_stderr();

@@ -64,7 +64,7 @@ pub(crate) struct TortureArgs {
     shape: Shape,
 
     /// Which faults strike, with commas between them: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
-    /// replaced-disk; or all or none [default: those of the first six that the algorithm is made for]
+    /// replaced-disk; or all (the first six), mistakes (the last three) or none [default: those of the first six that the algorithm is made for]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
@@ -102,12 +102,16 @@ struct Faults(Vec<Fault>);
 fn faults(list: &str) -> Result<Faults, String> {
     let all = || Fault::ALL.into_iter().chain(Fault::MISTAKES);
     let known = || {
-        format!("there are {}; or write all or none", all().map(Fault::name).collect::<Vec<_>>().join(", "))
+        format!(
+            "there are {}; or write all, mistakes or none",
+            all().map(Fault::name).collect::<Vec<_>>().join(", ")
+        )
     };
     let named = |name: &str| all().find(|fault| fault.name() == name.trim()).ok_or_else(known);
     match list {
         "none" => Ok(Faults(Vec::new())),
-        "all" => Ok(Faults(all().collect())),
+        "all" => Ok(Faults(Fault::ALL.into())),
+        "mistakes" => Ok(Faults(Fault::MISTAKES.into())),
         _ => list.split(',').map(named).collect::<Result<_, _>>().map(Faults),
     }
 }

@@ -106,6 +106,10 @@ impl Known {
         let peers = &mut *self.lock();
         let known = peers.folders.get(&from);
         let known_disk = known.map_or(0, |known| known.disk);
+        // A node of the first release sends no stamps. In a chain without `rejoins`, it takes a replaced disk for a first one.
+        let is_mixed =
+            origin.is_none() || peers.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
+        let takes_replaced_disks = takes_replaced_disks || !is_mixed;
         let is_refused = match disk > known_disk {
             true => !takes_replaced_disks,
             false => known.is_some_and(|known| !known.leads_to(&new, origin)),
@@ -114,7 +118,7 @@ impl Known {
             let otherwise = match takes_replaced_disks {
                 true => format!("start the node with --replaced-disk {}", known_disk.saturating_add(1)),
                 false => {
-                    "go on without the node: a chain that has run without `rejoins` takes no replaced disk"
+                    "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk"
                         .into()
                 }
             };
@@ -123,7 +127,8 @@ impl Known {
                  folder back, or {otherwise}"
             )));
         }
-        if known.is_some_and(|known| (known.disk, known.boots) == (disk, boots)) {
+        let is_known = known.is_some_and(|known| (known.disk, known.boots) == (disk, boots));
+        if is_known || origin.is_some_and(|origin| origin.is_probe) {
             return Ok(());
         }
         let mut folders = peers.folders.clone();

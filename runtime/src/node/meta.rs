@@ -35,7 +35,7 @@ pub(super) struct Meta {
     pub(super) stamps: BTreeMap<u64, u64>,
     /// No session from this folder has this number, or a higher one.
     sessions_below: u64,
-    /// The node has run in a chain without `rejoins`. The master of such a chain takes a replaced disk for the server's first one.
+    /// The node has run in a chain without `rejoins`. If its master is of the first release, it takes a replaced disk for the server's first one.
     pub(super) ran_without_rejoins: bool,
     /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
     pub(super) refused: Option<String>,

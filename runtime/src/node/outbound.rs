@@ -85,7 +85,8 @@ pub(super) async fn greet(
 ) -> Result<Vec<Status>, Error> {
     let mut calls = JoinSet::new();
     for peer in config.nodes.iter().filter_map(|peer| greeting.to(peer.id, config, tls)) {
-        let (greeting, endpoint) = peer?;
+        let (mut greeting, endpoint) = peer?;
+        greeting.origin.is_probe = true;
         calls.spawn(timeout(patience, async move {
             let mut client = PeerClient::new(endpoint.connect().await.ok()?);
             client.deliver(greeting.request(tokio_stream::empty::<Envelope>())).await.err()

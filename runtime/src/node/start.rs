@@ -67,7 +67,11 @@ impl Start<'_> {
             return self.join(replaced_disk, replay);
         }
         if let Some(why) = meta.refused {
-            return Err(Error::Refused(why));
+            return Err(Error::Refused(format!(
+                "a peer refused this folder at an earlier start. If that peer's own folder was the wrong one, set `refused` to null in \
+                 {}. It said: {why}",
+                self.data.join("meta").display()
+            )));
         }
         if is_asked {
             warn(&format!("the data folder of {id} is sound, so --replaced-disk leaves it alone"));
@@ -163,6 +167,7 @@ impl Start<'_> {
                 first_members: self.members.text.clone(),
                 stamps: meta.stamps.clone().into_iter().collect(),
                 records,
+                is_probe: false,
             },
         };
         Ok(Started { opened, meta, greeting, numbers })

@@ -72,6 +72,8 @@ fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("it is made");
     for entry in fs::read_dir(from).expect("it is there").flatten() {
         match entry.path().is_dir() {
+            // A running node may rename such a file at any moment.
+            _ if entry.path().extension().is_some_and(|it| it == "new") => {}
             true => copy(&entry.path(), &to.join(entry.file_name())),
             false => drop(fs::copy(entry.path(), to.join(entry.file_name())).expect("it is copied")),
         }
@@ -308,11 +310,20 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     assert_eq!(disks(&nodes), [1, 1, 0]);
 }
 
+/// Whether the three servers are in one chain.
+fn is_whole(nodes: &Nodes) -> bool {
+    let views = [1, 2, 3].map(|id| nodes.view(id));
+    views.iter().all(|view| view["epoch"] == views[0]["epoch"])
+        && ["head", "middle", "tail"].iter().all(|role| views.iter().any(|view| view["role"] == *role))
+}
+
 #[test]
 fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
     let mut nodes = Nodes::new("chain", "chain", 4, CALM_CHAIN);
     nodes.start(&[1, 2, 3, 4], "");
     nodes.put("colour", "blue");
+    // On a busy machine the master may exclude a server that is only slow.
+    until(|| "the chain is not whole".to_owned(), || is_whole(&nodes));
     // Each joins as the new tail, so these are the tail, the head and the middle.
     for id in [3, 1, 3] {
         let disk = nodes.file(&format!("n{id}/identity"))["disk"].as_u64().expect("a number");
@@ -321,7 +332,7 @@ fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
         let has_joined = || {
             nodes.put(&format!("after-{id}"), "x");
             nodes.holds("colour", "blue");
-            nodes.view(id.into())["role"] == "tail"
+            is_whole(&nodes)
         };
         until(|| format!("n{id} does not join"), has_joined);
         nodes.holds("colour", "blue");
@@ -483,14 +494,20 @@ fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
     }
 }
 
-/// The chain ran without `rejoins`, so its master would take a replaced disk for a first one, and leave an empty server in its place.
+/// The chain ran without `rejoins`, so its master knows no names of disks.
 #[test]
-fn a_chain_of_format_1_has_its_keys_and_takes_no_replaced_disk() {
+fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgraded() {
     let mut nodes = Nodes::of_format_1("chain", 4, CALM_CHAIN);
     nodes.start(&[1, 2, 3, 4], "");
     nodes.holds("colour", "blue");
+    let has_stamp = |at: u32, of: u32| {
+        at == of || !nodes.file(&format!("n{at}/peers"))[of.to_string()]["stamp"].is_null()
+    };
+    let is_ready = || (1..=4).all(|at| (1..=4).all(|of| has_stamp(at, of))) && is_whole(&nodes);
+    until(|| "the nodes have not met".to_owned(), is_ready);
     nodes.lose(3);
-    has(&nodes.is_refused(3, "--replaced-disk 1"), "has run without `rejoins`");
+    nodes.start(&[3], "--replaced-disk 1");
+    until(|| "n3 does not join".to_owned(), || is_whole(&nodes));
     nodes.holds("colour", "blue");
 }
 
