@@ -111,3 +111,10 @@ fn what_is_not_understood_is_refused() {
         "line 3: this operation of etcd is not understood: unknown field `Descending`",
     );
 }
+
+#[test]
+fn an_error_may_be_an_empty_object() {
+    let (request, _) = put("c", "3", 0);
+    let failed = json!({"ClientId": 1, "Input": request, "Call": 0, "Output": {"Error": {}}, "Return": 9});
+    expect(&failed.to_string(), "✓");
+}

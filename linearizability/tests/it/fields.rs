@@ -194,3 +194,49 @@ fn an_error_may_have_several_lines_and_a_damaged_event_is_none_of_them() {
     );
     expect("0 :invoke :write \"x\" 3\n", "line 1: `3` follows the value of this event");
 }
+
+#[test]
+fn a_stale_read_is_found_if_its_value_looks_like_a_failure() {
+    table("value", "put,1 error; put,b; get,1 error", "✗");
+    table("value", "put,(timeout); put,b; get,(timeout)", "✗");
+    table("value", "append,error.; append,a.; append,b.; get,error.a.", "✗");
+    table("value,output", "put,a,; cas,a -> error,true; put,b,; get,,error", "✗");
+    table("value", "put,error; get,error: timeout", "✓");
+}
+
+#[test]
+fn a_write_that_may_have_failed_keeps_its_conditions() {
+    table("value,error", "put,a,missing; get,,", "✓");
+    table("value,error,ttl", "put,a,timeout,5; get,a,,; get,,,", "`ttl` of this `put` is 5");
+    table("value,error,bucket", "put,a,timeout,A; get,a,,B", "`bucket` of this `get` is B");
+}
+
+#[test]
+fn whether_a_key_exists_is_not_its_value() {
+    table("value,exists", "get,,false; put,a,", "✓");
+    table("value,exists", "get,,0; put,a,; get,a,1", "✓");
+    table("value,exists", "put,a,; get,a,0", "✗");
+}
+
+#[test]
+fn a_member_beside_the_value_of_a_read_does_not_replace_it() {
+    let read = |rest: &str| {
+        format!("{{:process 0 :type :invoke :f :read}}\n{{:process 0 :type :ok :f :read {rest}}}\n")
+    };
+    let write = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n";
+    for rest in [":value nil :found false", ":value nil :result :ok"] {
+        expect(&format!("{}{write}", read(rest)), "✓");
+        expect(&format!("{write}{}", read(rest)), "✗");
+    }
+    for rest in [":value 1 :found true", ":value 1 :response {:status 200}", ":value nil :result 1"] {
+        expect(&format!("{write}{}", read(rest)), "✓");
+    }
+    expect(&format!("{write}{}", read(":value 7 :result 1")), "`result` of this `read` is 1");
+}
+
+#[test]
+fn a_flag_that_is_never_true_is_mentioned() {
+    let text = r#"{"ClientId":0,"Input":{"Op":"put","Key":"x","Value":"1"},"Call":0,"Output":{"Ok":false},"Return":1}"#;
+    let history = History::read(text, &ReadOptions::default()).expect("a history");
+    assert!(history.remarks_on_answers().iter().any(|remark| remark.contains("`Ok` is true for no `put`")));
+}

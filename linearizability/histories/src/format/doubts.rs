@@ -62,15 +62,36 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     let is_word = |cell| is_acknowledgement(cell) || is_no(cell) || is_failure(cell) || is_not_found(cell);
     let has_values = reads().filter_map(|row| row.get(Column::Value)).any(|cell| !is_blank(cell));
     let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
-    let has_column = rows.first().is_some_and(|row| row.header.place(Column::Output).is_some());
+    let has_column = rows.first().is_some_and(|row| {
+        row.header.place(Column::Output).is_some()
+            && !row.header.name(Column::Output).eq_ignore_ascii_case("exists")
+    });
     if has_column && (has_answers || !has_values) { Column::Output } else { Column::Value }
 }
 
 /// The words for failures that somebody wrote as values. Whoever finds one of these has not failed.
 pub(super) fn written_failures<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
     let writes = rows.iter().filter(|row| !row.named().is_some_and(Row::only_finds));
-    let written = writes.flat_map(|row| [row.get(Column::Value), row.get(Column::To)]).flatten();
-    written.filter(|cell| cell.starts_with(char::is_alphabetic) && is_failure(cell)).collect()
+    let like_failures = |row: &'a Row<'_>, columns: [Column; 2]| {
+        let cells = columns.into_iter().filter_map(move |column| row.get(column));
+        cells.filter(|cell| cell.contains(char::is_alphabetic) && is_failure(cell))
+    };
+    let written_by = |functions: &[Function]| {
+        let rows = writes
+            .clone()
+            .filter(|row| functions.is_empty() || row.named().is_some_and(|it| functions.contains(&it)));
+        rows.flat_map(|row| like_failures(row, [Column::Value, Column::To])).collect::<FastSet<_>>()
+    };
+    let mut written = written_by(&[]);
+    if !written.is_empty() {
+        // A read finds what was appended or added among other things, and one cell may have both values of a swap.
+        let (parts, pairs) = (written_by(&[Function::Append, Function::Add]), written_by(&[Function::Cas]));
+        let found = rows.iter().flat_map(|row| like_failures(row, [Column::Value, Column::Output]));
+        written.extend(found.filter(|cell| {
+            parts.iter().any(|part| cell.contains(part)) || pairs.iter().any(|pair| pair.contains(cell))
+        }));
+    }
+    written
 }
 
 /// Numbers that are no HTTP codes are those of some program, which alone knows what they mean. If all are 0, or all are 1, all went well.

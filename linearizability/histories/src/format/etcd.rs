@@ -46,6 +46,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         let malformed = |error| bad(complaint(&error));
         let Line { client_id, mut input, call, mut output, r#return } =
             serde_json::from_str(object).map_err(malformed)?;
+        // Go writes most errors as `{}`, which is no zero.
+        let has_error = ["Error", "Err"].into_iter().any(|name| output[name].is_object());
         drop_zeros(&mut input);
         drop_zeros(&mut output);
         let request = Request::deserialize(&input).map_err(malformed)?;
@@ -65,8 +67,9 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         }
         let client = Edn::Scalar(client_id.into());
         let op = Op::Etcd(input.to_string().into());
-        let returned =
-            u64::try_from(r#return).ok().filter(|at| *at < i64::MAX as u64 && response.error.is_empty());
+        let returned = u64::try_from(r#return)
+            .ok()
+            .filter(|at| *at < i64::MAX as u64 && response.error.is_empty() && !has_error);
         let may_write = request.r#type == Kind::LeaseRevoke || steps().any(|step| step.r#type != Kind::Range);
         unknown += usize::from(may_write && returned.is_none());
         let operation = match returned {

@@ -13,7 +13,7 @@
 use super::{
     columns::Column,
     edn::{Edn, Reader, brief},
-    fields::{Unread, is_acknowledgement, is_failure},
+    fields::{Unread, is_acknowledgement, is_blank, is_failure, is_flag, is_no},
     json::first_object,
 };
 use crate::{HistoryError, Value, function::Function};
@@ -274,10 +274,11 @@ impl Event {
             },
         };
         let key = key.filter(|key| *key != Edn::Nil);
+        let has_value = value.is_some();
         let mut event =
             Event { line, at, process, kind, function, key, value: value.unwrap_or(Edn::Nil), told: None };
         if let Some((name, output)) = output.filter(|_| kind == Kind::Ok) {
-            event.answer(name, output)?;
+            event.answer(name, output, has_value)?;
         }
         for (_, name, entry) in others.iter().filter(|_| matches!(kind, Kind::Invoke | Kind::Ok)) {
             let key = event.key.as_ref().map(Edn::text).unwrap_or_default();
@@ -286,16 +287,27 @@ impl Event {
         Ok(Some(event))
     }
 
-    /// Takes in an answer that stands beside the value, under this name.
-    fn answer(&mut self, name: String, output: Edn) -> Result<(), HistoryError> {
+    /// Takes in an answer that stands beside the value, under this name. `has_value`: the event has a value, if only nil.
+    fn answer(&mut self, name: String, output: Edn, has_value: bool) -> Result<(), HistoryError> {
         let text = output.text();
         let is_done = is_acknowledgement(&text);
         match self.function.as_deref().and_then(Function::named) {
             Some(function) if function.is_silent() => self.told = Some(Box::new((name, output))),
-            Some(function) if is_done && function.finds_values() && self.value == Edn::Nil => {
-                self.value = output
+            Some(function) if function.finds_values() && (has_value || is_flag(&name)) => {
+                let is_unset = is_blank(&self.value.text());
+                let is_beside = is_done && has_value && (output.word().is_some() || self.value != Edn::Nil)
+                    || matches!(output, Edn::Map(_)) && self.value != Edn::Nil;
+                if is_flag(&name) && is_no(&text) && is_unset {
+                    self.value = Edn::Nil;
+                } else if !is_beside && text != self.value.text() {
+                    // The value of a `get-and-set` is what it wrote.
+                    if is_failure(&text) || !is_unset && function != Function::GetAndSet {
+                        return Err(HistoryError::unjudged(self.line, &name, text, self.name()));
+                    }
+                    self.value = output;
+                }
             }
-            Some(function) if is_done && function.finds_values() => {}
+            Some(function) if is_done && function.finds_values() => self.value = output,
             known if is_done && (known.is_none() || output.word().is_some()) => {}
             Some(_) if !is_failure(&text) => self.value = output,
             _ => return Err(HistoryError::unjudged(self.line, &name, text, self.name())),

@@ -36,6 +36,24 @@ pub(super) fn is_not_found(text: &str) -> bool {
             && is_nothing(text)
 }
 
+/// Whether a text says that something is lacking, such as `missing`, and is not merely a null.
+pub(super) fn is_lack(text: &str) -> bool {
+    is_nothing(text) && !["", "null", "nil", "none", "nan", "na", "undefined"].contains(&&*letters(text))
+}
+
+/// Whether a field of this name may say whether a read found something, and not what it found.
+pub(super) fn is_flag(name: &str) -> bool {
+    ["found", "exists"].iter().any(|flag| name.eq_ignore_ascii_case(flag))
+}
+
+/// Whether a field of this name says what a write does, so that it matters even if nobody knows whether the write took place.
+pub(super) fn qualifies_write(name: &str) -> bool {
+    match Column::named(name) {
+        Some(column) => matches!(column, Column::From | Column::Version),
+        None => matches!(Matters::of(name), Matters::IfSet | Matters::IfKeyHasSeveral),
+    }
+}
+
 /// Whether a text says that an operation took place, and no more.
 pub(crate) fn is_acknowledgement(text: &str) -> bool {
     let word = letters(text);

@@ -4,7 +4,7 @@ use super::{
     csv::is_nothing,
     doubts::is_answered,
     edn::{Edn, brief},
-    fields::{Unread, is_acknowledgement, is_blank, is_error, is_failure, is_no, is_not_found},
+    fields::{self, Unread, is_acknowledgement, is_blank, is_error, is_failure, is_no, is_not_found},
     http::{self, Outcome},
     json::Json,
     recorder::Clients,
@@ -115,9 +115,7 @@ impl Row<'_> {
         };
         // Nothing more can be said against an operation of which nothing is known, and a read that failed changed nothing.
         let is_moot = |name: &str| {
-            *outcome == Outcome::Unknown
-                && (function.is_read()
-                    || !matches!(Column::named(name), Some(Column::From | Column::Version)))
+            *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
         let places = (0..self.header.columns.len()).filter(|place| !is_read(*place));
         let cells = places.filter_map(|place| Some((&*self.header.names[place], cell(&self.cells, place)?)));
@@ -242,10 +240,12 @@ impl Row<'_> {
         let says = |column, what: fn(&str) -> bool| self.get(column).is_some_and(what);
         // The column for answers may have words for what happened, beside the value.
         let has_word = Self::only_finds(function) && self.found_in == Column::Value;
-        let is_flag = matches!(&*self.header.name(Column::Output).to_lowercase(), "found" | "exists");
+        let is_flag = fields::is_flag(self.header.name(Column::Output));
         let finds_nothing = says(Column::Error, is_not_found)
             || says(Column::Status, is_not_found)
-            || has_word && (says(Column::Output, is_not_found) || is_flag && says(Column::Output, is_no));
+            || has_word
+                && (says(Column::Output, is_not_found)
+                    || is_flag && says(Column::Output, |cell| is_no(cell) || cell == "0"));
         let answer =
             if has_word && self.get(Column::Output).is_none() { Column::Value } else { Column::Output };
         let is_failed = self.get(answer).is_some_and(|cell| is_failure(cell) && !written.contains(cell))
@@ -256,7 +256,9 @@ impl Row<'_> {
             return Outcome::AnsweredWith(Output::Null);
         } else if self.has_failed()
             || is_failed
-            || finds_nothing && function.is_silent() && function != Function::Delete
+            || (finds_nothing || says(Column::Error, fields::is_lack))
+                && function.is_silent()
+                && function != Function::Delete
         {
             return Outcome::Unknown;
         }

@@ -228,6 +228,12 @@ impl<'a> Members<'a> {
             builder
                 .remark(format!("`{}` of false counts as no value, and not as a failure", self.name(flag)));
         }
+        if let Some(flag) = ok.filter(|flag| function.is_silent() && **flag == Edn::Bool(false)) {
+            let (flag, function) = (self.name(flag), function.name());
+            builder.remark(format!(
+                "`{flag}` is true for no `{function}`, so false does not count as a failure"
+            ));
+        }
         let value = value.filter(|_| !is_absent && denied.is_none());
         if let Some(value) = value {
             builder.answers_in(self.name(value));
