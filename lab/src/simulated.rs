@@ -166,7 +166,7 @@ pub trait Simulated: Algorithm {
     }
 
     /// Whether a node has joined and has everything that it is to keep. No disk is taken while another node is down or has
-    /// not joined.
+    /// not joined. A crash must not take this back, so a node that recovers from its peers says so only when that is durable.
     fn is_whole(node: &Self::Node) -> bool {
         let _ = node;
         true

@@ -1,5 +1,12 @@
 //! A sweep as a test: what failed before is tried first, then the seeds. It is green only if something could have failed.
-use std::{ops::Range, time::Duration};
+use std::{
+    io::{self, Write},
+    ops::Range,
+    time::Duration,
+};
+
+use synod_protocol::NodeId;
+use synod_simulator::Fault;
 
 use super::{
     hung::{self, A_LOOK},
@@ -15,7 +22,7 @@ use crate::{
     draw::draw,
     simulated::Simulated,
     sweep::{Options, Swept, plan::Seeds, tally::Violated},
-    verdict::DETERMINISM,
+    verdict::{DETERMINISM, can_spare_disk},
 };
 
 /// What `synod::sweep` does, with the name of the test and its folder as values.
@@ -83,6 +90,18 @@ impl Sweep {
         }
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be judged", tally.runs);
+        }
+        let can_spare = |nodes: u32| {
+            let tolerance = (subject.tolerance)(&Default::default(), nodes);
+            (1..=nodes).any(|node| can_spare_disk(&tolerance, nodes, NodeId(node)))
+        };
+        if subject.faults.contains(&Fault::Wipe) && !can_spare(subject.least_nodes.max(5)) {
+            // The test harness hides what `eprintln!` prints in a test that passes.
+            let _ = writeln!(
+                io::stderr(),
+                "warning: {} has `Fault::Wipe` among its faults, but its `tolerance` needs every disk, so none was replaced",
+                subject.name
+            );
         }
         let unreached: Vec<_> = tally.sometimes.unreached().collect();
         if !unreached.is_empty() {

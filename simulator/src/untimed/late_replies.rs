@@ -127,6 +127,8 @@ impl Schedule<'_> {
         }
         if stimulus == Stimulus::Restart {
             self.wait_until_joined(asker, &all);
+            // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover, it loses them.
+            self.calls_in_a_majority(asker);
         }
         // A node with a new disk has to join, so it is rarely cut off.
         let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
@@ -148,6 +150,9 @@ impl Schedule<'_> {
         }
         self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all });
         self.ask_again(asker, &repliers);
+        if stimulus == Stimulus::Restart {
+            self.calls_in_a_majority(asker);
+        }
         true
     }
 
@@ -202,8 +207,8 @@ impl Schedule<'_> {
         repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
         self.draws.shuffle(&mut repliers);
         let any = 1 + self.draws.below(repliers.len() as u64) as usize;
-        // The cluster can replace disks only while a majority has not heard the request.
-        let usual = if episode.wipes { 1 } else { usize::MAX };
+        // The cluster can replace disks only while a majority has not heard the request, unless that is a request to recover.
+        let usual = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
         repliers.truncate(self.one_of(&[usual, usual, 1, any]));
         requests.retain(|request| is_among(request.to, &repliers));
         self.hold_replies(asker, &requests, &repliers);
@@ -326,6 +331,15 @@ impl Schedule<'_> {
             self.collect();
             self.exchange(group);
         }
+    }
+
+    /// Makes calls in a bare majority that this node belongs to.
+    fn calls_in_a_majority(&mut self, member: NodeId) {
+        let mut group = without(&self.all, &[member]);
+        self.draws.shuffle(&mut group);
+        group.truncate(majority(self.all.len()) - 1);
+        group.push(member);
+        self.calls(&group, &group, 6);
     }
 
     fn node(&mut self, nodes: &[NodeId], chance_of_favourite: f64) -> NodeId {
