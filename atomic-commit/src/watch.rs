@@ -51,7 +51,7 @@ enum Role {
 struct Disk {
     written: u64,
     unsynced: VecDeque<(u64, TxnId)>,
-    /// The same for what the node took as an acceptor.
+    /// The votes that the node accepted and a crash may take back, each with the records that it needs.
     taken: VecDeque<(u64, TxnId, Proposal)>,
     /// The transactions of which the node has heard a yes since it booted. A crash makes it forget these.
     heard: Vec<TxnId>,

@@ -22,12 +22,12 @@ pub enum Body<S: StateMachine> {
     Update { first: Index, entries: Arc<[Entry<S::Command>]> },
     /// Up the chain: the tail has everything up to `acked`, and the sender everything up to `has`.
     ///
-    /// It counts only in its epoch, in which a place of the history holds one update, and it waits for the sender's records.
+    /// This reply counts only in its epoch, in which a place of the history holds one update, and it waits for the sender's records.
     /// A server that lost its disk gets a place in the chain again only in a later epoch.
     Ack { acked: Index, has: Index },
     /// All that the tail has, for a server that joins: the state after `index`, and what follows it.
     ///
-    /// It counts only in its epoch, in which the tail's history only grows, so a late one that is no longer than the receiver's
+    /// A state counts only in its epoch, in which the tail's history only grows, so a late one that is no longer than the receiver's
     /// copy is ignored. A server that lost its disk joins again only in a later epoch.
     State { index: Index, image: Arc<Image<S>>, entries: Arc<[Entry<S::Command>]> },
     /// "What is the last version that you committed?" (CRAQ §2.3)

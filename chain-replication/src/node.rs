@@ -31,7 +31,7 @@ pub struct Chain<S: StateMachine> {
     pub(crate) reads: WaitingReads<S::Command>,
     /// How many heartbeats were sent since the master was last heard.
     unanswered: u32,
-    /// What the clock read at boot, if the disk had no name then. An earlier life may have read the same.
+    /// The clock's reading at boot, if the disk had no name then. An earlier life may have read the same.
     pub(crate) booted_at: Time,
     /// How many disks this node had before the present one.
     pub(crate) disks_replaced: u64,

@@ -43,7 +43,7 @@ pub struct Watch<S: StateMachine> {
 #[derive(Clone, Debug)]
 struct History<C> {
     entries: Vec<Entry<C>>,
-    /// So many of them are known to be the first that were committed. They are not compared again.
+    /// The number of leading entries that match the committed ones. They are not compared again.
     verified: usize,
 }
 

@@ -83,7 +83,7 @@ impl Board {
             board
         };
         let both = joined(one.clone(), other);
-        // What has the same effect on a part of this board has the same effect on all of it.
+        // Two joins that agree on this part of the board agree on all of it.
         let part = Board {
             votes: self.votes.clone(),
             topics: self.topics.clone(),

@@ -23,9 +23,9 @@ const COMPARED_EACH_TIME: u64 = 512;
 pub struct History<T> {
     /// The delta of each update, with the updates that its maker had before it.
     made: BTreeMap<Dot, Known<T>>,
-    /// What each replica should have, and how many updates have come since that was compared.
+    /// The expected state of each replica, and the number of updates since it was last compared.
     due: BTreeMap<NodeId, (Known<T>, u64)>,
-    /// What each replica had when it last booted. No crash goes back further, so the next boot is checked from there.
+    /// The state of each replica at its last boot. No crash goes back further, so the next boot is checked from there.
     booted: BTreeMap<NodeId, Known<T>>,
 }
 
@@ -93,7 +93,7 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
         let Some(known) = nodes.get(id).map(Replica::known) else { return Ok(()) };
         if let What::Booted { .. } = step.what {
             let earlier = self.booted.remove(&id).filter(|earlier| earlier.updates <= known.updates);
-            // What a replica has recovered is always compared.
+            // A recovered state is always compared.
             self.due.insert(id, (earlier.unwrap_or_default(), count(&known.updates)));
             self.check(id, known)?;
             self.booted.insert(id, known.clone());
