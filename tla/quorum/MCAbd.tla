@@ -25,6 +25,10 @@ OneWrite == {Plan(1, {7}, "s1", {"s2"}, {})}
 \* A client reads before a write and after it. An answer to its first query may come while the second one runs.
 ReadsTwice == {Plan(2, {}, "s2", {"s3"}, {}), Plan(1, {7}, "s1", {"s3"}, {2}),
                [Plan(2, {}, "s2", {"s3"}, {1, 2}) EXCEPT !.call.id.number = 2]}
+\* A write of one key, a write of another, and a read of the first.
+TwoKeys == {Plan(1, {7}, "s1", {"s2"}, {}), [Plan(4, {8}, "s1", {"s2"}, {1}) EXCEPT !.call.key = 1], Plan(2, {}, "s2", {"s1"}, {1, 4})}
+\* A client brings its write to its own server and to another one.
+Elsewhere == {Plan(1, {7}, "s1", {"s2"}, {}), Plan(1, {7}, "s3", {"s2"}, {})}
 \* Every server hears of both calls.
 Everybody == {Plan(1, {7}, "s1", Three, {}), Plan(2, {}, "s2", Three, {})}
 
@@ -43,6 +47,25 @@ Repeating(s) == {m \in msgs : m.to = s /\ \E p \in Scene : p.call.id = m.id /\ s
 
 Nobody == {}
 First == {"s1"}
+
+------------------------------------------------------------------------------
+(* One read stores two tags: its server restarts, and the second attempt   *)
+(* finds a write that the first one did not find.                          *)
+
+\* The last read asks the two other servers, so it relies on what the retried read has stored at s2.
+Retried == {Plan(2, {}, "s1", {"s2"}, {}), Plan(1, {7}, "s1", {"s2"}, {}), Plan(3, {}, "s3", {"s2"}, {2})}
+
+IsFirstAttemptStored == \E m \in msgs : m.type = "Stored" /\ m.id = Id(2) /\ m.tag = Zero
+
+\* s1 restarts while the acknowledgement of the first attempt is under way.
+BeforeTheAnswer == {s \in First : IsFirstAttemptStored /\ \E r \in running[s] : r.call.id = Id(2) /\ r.copy.tag = Zero}
+
+\* The write begins after the restart, and the read comes again when s1 has stored the write.
+RetryAsked(s) == {c \in MCAsked(s) : IF c.id = Id(1) THEN IsFirstAttemptStored /\ running[s] = {}
+                                     ELSE IsFirstAttemptStored => copies["s1"] # {}}
+
+\* s2 answers the Store of each attempt.
+RetryArriving(s) == MCArriving(s) \cup {m \in Repeating(s) : m.type = "Store"}
 
 ------------------------------------------------------------------------------
 \* TLC names a step after the last definition above a quantifier over the state, so each action has a definition here.

@@ -2,9 +2,10 @@
 (* Dynamo for the model checkers: scenes, witnesses, seeded bugs (see      *)
 (* ../README.md for what these are).                                       *)
 (*                                                                         *)
-(* There is one key. A scene says at which server each call is made, which *)
-(* puts are acknowledged before it, and which messages servers send of     *)
-(* their own accord. All that is sent may arrive at any time, and again.   *)
+(* A scene says at which server each call is made, which puts are          *)
+(* acknowledged before it, and which messages servers send of their own    *)
+(* accord. All that is sent may arrive at any time, and again. Most scenes *)
+(* have only the key 0.                                                    *)
 EXTENDS Dynamo
 
 CONSTANTS Plans, Links
@@ -89,6 +90,29 @@ Nobody == {}
 Second == {"s2"}
 OneCensus == {s \in {"s1"} : Era(s) = 0}
 OneDisk == {s \in {"s1"} : ledger.lost = 0}
+
+------------------------------------------------------------------------------
+(* Scenes with two keys. *)
+
+OfKey(key, plan) == [plan EXCEPT !.call.key = key]
+
+\* Each key has its own range, and s2 is a home of both. Both keys are written, and then each is read at a server that is not its home.
+TwoRanges == {[keys |-> {0}, homes |-> Two, first |-> "s1"], [keys |-> {1}, homes |-> {"s2", "s3"}, first |-> "s3"]}
+RangePlans == {Plan("put", 1, "s1", {7}, {}, {}), OfKey(1, Plan("put", 2, "s3", {8}, {}, {})),
+               Plan("get", 3, "s3", {}, {}, {1, 2}), OfKey(1, Plan("get", 4, "s1", {}, {}, {1, 2}))}
+RangeLinks == {<<"Put", "s1", "s2">>, <<"Put", "s3", "s2">>, <<"Get", "s3", "s2">>, <<"Get", "s1", "s2">>}
+
+\* Here the calls come from the constants Get and Put.
+PlannedGets == {p.call : p \in {q \in RangePlans : q.kind = "get"}}
+PlannedPuts == {p.call : p \in {q \in RangePlans : q.kind = "put"}}
+RangeGets(s) == Get \cap MCGets(s)
+RangePuts(s) == Put \cap MCPuts(s)
+
+\* s1 deletes both keys, and one census asks about both. The stand-in s2 may still have a value of key 0.
+OneHomeOfBoth == {[keys |-> {0, 1}, homes |-> {"s1"}, first |-> "s1"]}
+TombstonePlans == DeletePlans \cup {OfKey(1, Plan("put", 3, "s1", {}, {}, {2}))}
+TombstonePuts(s) == {c \in MCPuts(s) : c.id = Id(2) => HasValue(s, 0)}
+CensusOfBoth == {s \in OneCensus : Id(3) \in ledger.acked}
 
 ------------------------------------------------------------------------------
 \* TLC names a step after the last definition above a quantifier over the state, so each action has a definition here.

@@ -70,6 +70,35 @@ LittleIsLost == Len(op[Sink].state) <= source.complete.offset + 2 * Piece
 CatchesUp == (source.length > 0) ~> (source.complete.offset = source.length)
 
 ------------------------------------------------------------------------------
+(* A join with three inputs, of which one has two entries in flight. Only  *)
+(* the join takes its steps in any order: the source and the mappers run   *)
+(* before it, and the sink after it.                                       *)
+ThreeInOrder == [m \in Mapper |-> IF m = m1 THEN 0 ELSE IF m = m2 THEN 1 ELSE 2]
+
+HasWork(n) == op[n].copying \/ \E p \in Inputs(n) : chan[p][n] # <<>> \/ op[n].queue[p] # <<>>
+
+\* An operator with the one input p finishes each message before it takes the next.
+Works(n, p) == IF op[n].copying THEN Store(n)
+               ELSE IF op[n].queue[p] # <<>> THEN Process(n, p)
+               ELSE Arrive(n, p) \/ Overtake(n, p)
+
+\* The join processes the entries in the order of the log.
+JoinWorks == \/ Store(Join)
+             \/ \E p \in Mapper : Arrive(Join, p) \/ Overtake(Join, p)
+             \/ Process(Join, Route(Len(op[Join].state) + 1))
+
+BusyMappers == {m \in Mapper : HasWork(m)}
+
+WideNext == IF source.emitted < Entries THEN Emit
+            ELSE IF source.pending = None THEN Checkpoint
+            ELSE IF BusyMappers # {} THEN \E m \in {b \in BusyMappers : \A c \in BusyMappers : Turn[b] <= Turn[c]} : Works(m, Source)
+            ELSE IF HasWork(Join) THEN JoinWorks
+            ELSE IF HasWork(Sink) THEN Works(Sink, Join)
+            ELSE Gather \/ Complete
+
+WideSpec == Joined(Entries) /\ [][WideNext]_vars
+
+------------------------------------------------------------------------------
 (* Witnesses: these must fail. *)
 
 \* An entry waits at the join behind a barrier that blocks its input.

@@ -2,6 +2,7 @@
 //! algorithm.
 mod models;
 mod edits;
+mod constants;
 mod follow;
 
 // Runs are configured as those of the crate `tests` are.

@@ -1,0 +1,158 @@
+//! Each constant of each spec is at least two in a model that must hold and that CI checks.
+//!
+//! A model with one key, one call or one restart holds of a spec that forgets the first when a second comes. This test reads the values
+//! of the constants and explores no state. The wrong edits and the pinned counts show that a model uses its second element.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+};
+
+use synod_tla::{Model, Shelf, When};
+use tla_checker::{
+    ast::Value, checker::prepare_spec, config::parse_cfg, load::prepare_from_path, parser::parse,
+};
+
+use crate::models::shelf;
+
+/// These constants name one node, so they have no size. The same is true of a constant that a cfg gives its own name (`s1 = s1`).
+const NAMES: &[&str] = &["C", "Collector", "Join", "Sink", "Source"];
+
+#[test]
+fn every_constant_is_at_least_two_in_some_model() {
+    let shelf = shelf();
+    let lacking: Vec<_> =
+        shelf.algorithms().into_iter().flat_map(|folder| too_small(&shelf, folder)).collect();
+    assert!(lacking.is_empty(), "add a model that holds for each of these:\n{}", lacking.join("\n"));
+}
+
+#[test]
+fn a_constant_that_is_too_small_is_named() {
+    let copy = shelf().copy("broadcast").expect("a temporary folder");
+    let spec = r#"---- MODULE Toy ----
+CONSTANTS
+    Key, Most, Start, Fast, Boss, Source,
+    Mode    \* "a", "b" or "c"
+Poor == [k \in {"x", "y"} |-> 1]
+Rich == [k \in {"x", "y"} |-> 2]
+===="#;
+    let small = r#"Key = {k} Most = 1 Start <- Poor Fast = TRUE Mode = "a""#;
+    let large = r#"Key = {k, l} Most = 2 Start <- Rich Fast = FALSE Mode = "b""#;
+    let mut expected = String::new();
+    for (name, constants, result) in [
+        ("small", small, "distinct = 1"),
+        ("large", large, "distinct = 1\nwhen = 'asked'"),
+        ("wit_large", large, "breaks = 'Wit'"),
+    ] {
+        let cfg = format!("CONSTANTS {constants} Boss = n Source = n");
+        copy.write(&format!("toy/Toy.{name}.cfg"), &cfg).expect("a temporary folder");
+        expected += &format!("[[model]]\ncfg = 'toy/Toy.{name}'\n{result}\n");
+    }
+    copy.write("toy/Toy.tla", spec).expect("a temporary folder");
+    let named = |expected: &str| {
+        copy.write("toy/expected.toml", expected).expect("a temporary folder");
+        let lacking = too_small(&Shelf::open(copy.folder()).expect("the toy's models"), "toy");
+        lacking.iter().filter_map(|line| line.split(['!', ':']).nth(1)).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(named(&expected), "Boss Fast Key Mode Most Start");
+    assert_eq!(named(&expected.replace("'asked'", "'ci'")), "Boss Mode");
+}
+
+/// Returns a line for each constant that no model of the folder makes large enough.
+fn too_small(shelf: &Shelf, folder: &str) -> Vec<String> {
+    let modules = Module::all(shelf, folder);
+    // A spec answers for the constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
+    let mut open = BTreeMap::new();
+    for (name, module) in &modules {
+        let owners = if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };
+        for owner in owners {
+            open.extend(owner.constants.iter().map(|it| ((name, it), (owner.modes(it), BTreeSet::new()))));
+        }
+    }
+    let counts =
+        |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
+    for model in shelf.models().iter().filter(counts) {
+        let read = shelf.modules(model).expect("a spec can be read");
+        let is_wanted =
+            |name: &str| open.keys().any(|(module, it)| *it == name && read.contains_key(*module));
+        let values = constants_of(shelf, model, is_wanted);
+        open.retain(|(module, constant), (modes, seen)| {
+            seen.extend(values.get(*constant).filter(|_| read.contains_key(*module)).cloned());
+            !is_enough(constant, modes, seen)
+        });
+    }
+    open.iter()
+        .map(|((module, constant), (_, seen))| format!("{folder}/{module}!{constant}: only {seen:?}"))
+        .collect()
+}
+
+/// Whether the values that the models give to a constant are enough. `modes` are the strings that it may be.
+fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>) -> bool {
+    seen.iter().any(|value| match value {
+        Value::Int(bound) => *bound >= 2,
+        Value::Set(elements) => elements.len() >= 2,
+        Value::Tuple(elements) => are_two(elements.iter()),
+        Value::Fn(table) => are_two(table.values()),
+        Value::Record(fields) => are_two(fields.values()),
+        Value::Bool(is_set) => seen.contains(&Value::Bool(!is_set)),
+        Value::Str(_) => modes.len() >= 2 && modes.iter().all(|mode| seen.contains(mode)),
+        Value::Model(name) => **name == *constant || NAMES.contains(&constant),
+        Value::IntSet(_) => true,
+    })
+}
+
+/// A function needs two arguments. If its values are numbers, such as balances, one of them must be two as well.
+fn are_two<'a>(mut values: impl ExactSizeIterator<Item = &'a Value>) -> bool {
+    values.len() >= 2 && values.any(|value| !matches!(value, Value::Int(..2)))
+}
+
+/// A cfg may give a constant as a definition (`Start <- TwoEach`). The built-in engine must load the whole spec to evaluate one, so it
+/// does that only if such a constant is wanted.
+fn constants_of(shelf: &Shelf, model: &Model, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Value> {
+    let file = format!("{}.cfg", model.cfg);
+    let cfg = parse_cfg(&shelf.read(&file).expect("a cfg can be read")).expect(&file);
+    if !cfg.substitutions.iter().any(|(name, _)| is_wanted(name)) {
+        return cfg.constants.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
+    }
+    let module = shelf.folder().join(model.algorithm()).join(format!("{}.tla", model.module()));
+    let prepared = prepare_from_path(&module, Some(&shelf.folder().join(&file)), &[]).expect(&file);
+    let (values, _) = prepare_spec(&prepared.spec, &prepared.domains, Some(&module), true).expect(&file);
+    values.iter().map(|(name, value)| (name.to_string(), value.clone())).collect()
+}
+
+struct Module {
+    text: String,
+    constants: Vec<String>,
+    extends: Vec<String>,
+}
+
+impl Module {
+    /// The modules of a folder, by name. The trace specs are left out, because a recorded run gives them their constants.
+    fn all(shelf: &Shelf, folder: &str) -> BTreeMap<String, Module> {
+        let mut modules = BTreeMap::new();
+        for file in fs::read_dir(shelf.folder().join(folder)).expect("a folder of specs can be read") {
+            let file =
+                file.expect("a folder of specs can be read").file_name().to_string_lossy().into_owned();
+            let is_trace = |name: &&str| name.ends_with("Trace") || name.ends_with("TraceExample");
+            let Some(name) = file.strip_suffix(".tla").filter(|name| !is_trace(name)) else { continue };
+            let text = shelf.read(&format!("{folder}/{file}")).expect("a spec can be read");
+            let spec = parse(&text).expect(&file);
+            let constants = spec.constants.iter().map(ToString::to_string).collect();
+            let extends = spec.extends.iter().map(ToString::to_string).collect();
+            modules.insert(name.to_owned(), Module { text, constants, extends });
+        }
+        modules
+    }
+
+    fn with_extended<'a>(&'a self, modules: &'a BTreeMap<String, Module>) -> Vec<&'a Module> {
+        let extended = self.extends.iter().filter_map(|name| modules.get(name));
+        extended.flat_map(|module| module.with_extended(modules)).chain([self]).collect()
+    }
+
+    /// The comment at the declaration of a mode lists its values: `Marks, \* "markers" or "colours"`.
+    fn modes(&self, constant: &str) -> Vec<Value> {
+        let mut comments = self.text.lines().filter_map(|line| line.split_once("\\*"));
+        let declaration = comments.find(|(code, _)| code.trim().trim_end_matches(',') == constant);
+        let quoted = declaration.into_iter().flat_map(|(_, comment)| comment.split('"').skip(1).step_by(2));
+        quoted.map(|mode| Value::Str(mode.into())).collect()
+    }
+}
