@@ -1,9 +1,11 @@
 //! An algorithm for real nodes: the functions that `synod node` and `synod torture` need of it. Requests and responses are JSON here.
+use std::env;
+
 use serde_json::Value as Json;
 use synod_protocol::{ClientCall, ClientId, Node, Step, Time};
-use synod_runtime_driver::{Context, Setup, Tracer, Unbooted};
+use synod_runtime_driver::{Context, Headers, Setup, Tracer, Unbooted};
 use synod_simulator::{Draws, Site, from_json};
-use synod_telemetry::real::{self as spans, NodeTeller};
+use synod_telemetry::real::{self as spans, NodeTeller, Rules};
 
 use crate::{
     promise::History,
@@ -18,7 +20,8 @@ pub struct Real {
     pub node: fn(u32) -> Json,
     /// The settings of simulated runs, whose limits are small enough that a short run reaches them.
     pub node_for_tests: fn(u32) -> Json,
-    /// Prepares a node with settings that were validated, and with spans if they are wanted.
+    /// Prepares a node with settings that were validated, and with spans if they are wanted. OpenTelemetry's variables give the
+    /// [`Rules`] for the spans.
     pub unbooted: fn(&Json, Option<spans::Settings>) -> Box<dyn Unbooted>,
     /// Draws the `nth` request of a client from a seed.
     pub request: fn(u64, ClientId, u64) -> String,
@@ -48,7 +51,9 @@ impl Real {
             node: |nodes| to_json(&A::real_config(nodes)).unwrap_or_default(),
             node_for_tests: |nodes| to_json(&A::config(nodes)).unwrap_or_default(),
             unbooted: |node, spans| {
-                let tracer = spans.map(|spans| Box::new(Spans(NodeTeller::new(spans, A::narrator()))) as _);
+                let rules = Rules::from_environment(&|name| env::var(name).ok());
+                let teller = spans.map(|spans| NodeTeller::new(spans, A::narrator()).with(rules));
+                let tracer = teller.map(|teller| Box::new(Spans(teller)) as _);
                 Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.unbooted()
             },
             request: |seed, client, nth| {
@@ -90,10 +95,18 @@ struct Spans<N>(NodeTeller<N>);
 
 impl<N: Node> Tracer<N> for Spans<N> {
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
+        let headers = parent.and_then(Context::headers);
+        let headers =
+            headers.map(|Headers { tracestate, baggage, note }| spans::Headers { tracestate, baggage, note });
         let parent =
             parent.map(|Context { trace, span, is_sampled }| spans::Context { trace, span, is_sampled });
-        let spans::Context { trace, span, is_sampled } = self.0.step(step, parent)?;
-        Some(Context { trace, span, is_sampled })
+        let (spans::Context { trace, span, is_sampled }, headers) =
+            self.0.step_with(step, parent, headers)?;
+        let context = Context { trace, span, is_sampled };
+        if let Some(spans::Headers { tracestate, baggage, note }) = headers {
+            context.set_headers(Headers { tracestate, baggage, note });
+        }
+        Some(context)
     }
 
     fn flush(&mut self, now: Time) {

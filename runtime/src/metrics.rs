@@ -1,5 +1,5 @@
 //! The measurements of a node, and their text for Prometheus.
-use std::{fmt::Write, time::Duration};
+use std::{fmt::Write, sync::OnceLock, time::Duration};
 
 /// One time series at this moment.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,6 +34,23 @@ impl Histogram {
         self.counts[BOUNDS.partition_point(|bound| *bound < time.as_secs_f64())] += 1;
         self.sum += time.as_secs_f64();
     }
+}
+
+static DROPPED_SPANS: OnceLock<Box<dyn Fn() -> u64 + Send + Sync>> = OnceLock::new();
+
+/// Adds `synod_spans_dropped_total` to the metrics of this process. A process has one exporter, so only the first call counts.
+pub fn count_dropped_spans(count: impl Fn() -> u64 + Send + Sync + 'static) {
+    let _ = DROPPED_SPANS.set(Box::new(count));
+}
+
+/// `None`: the process exports no spans.
+pub(crate) fn dropped_spans() -> Option<Metric> {
+    Some(Metric {
+        name: "synod_spans_dropped_total",
+        help: "Spans that did not reach the collector.",
+        label: None,
+        value: Value::Counter(DROPPED_SPANS.get()?() as f64),
+    })
 }
 
 /// Writes the text format of Prometheus. The series of one name must stand together.

@@ -30,6 +30,8 @@ mod over_grpc;
 mod over_http;
 mod refusal;
 mod target;
+#[cfg(feature = "nodes")]
+pub(crate) use target::unescaped;
 pub use target::{Protocol, Target, TargetError};
 #[cfg(feature = "tls")]
 mod tls;

@@ -1,5 +1,8 @@
 //! Describes the steps of an algorithm to people: which steps and messages belong together, and what they mean.
-use std::borrow::Cow;
+use std::{
+    borrow::Cow,
+    fmt::{self, Write},
+};
 
 use synod_protocol::{ClientId, Effect, Message as _, Node, NodeId, Step};
 
@@ -8,11 +11,27 @@ use synod_protocol::{ClientId, Effect, Message as _, Node, NodeId, Step};
 /// Two stories are the same if their keys are. A story begins when something is first told of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Story {
-    pub(crate) key: String,
-    /// What it is about, in full.
-    pub(crate) title: String,
+    pub(crate) id: StoryId,
+    /// `None`: the key is the title.
+    title: Option<String>,
     pub(crate) home: Home,
     pub(crate) sort: Sort,
+}
+
+/// A real node names each call several times, so the id of a call is no text.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum StoryId {
+    Text(String),
+    Call(ClientId, u64),
+}
+
+impl fmt::Display for StoryId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            StoryId::Text(text) => f.write_str(text),
+            StoryId::Call(client, number) => write!(f, "{client}#{number}"),
+        }
+    }
 }
 
 /// Decides which service the root span of a story belongs to.
@@ -50,7 +69,7 @@ impl Story {
 
     /// All tries of a client's call. It begins when the client asks.
     pub fn call(client: ClientId, number: u64) -> Story {
-        Story::new(Home::Clients, format!("{client}#{number}"), Sort::Call)
+        Story { id: StoryId::Call(client, number), title: None, home: Home::Clients, sort: Sort::Call }
     }
 
     pub(crate) fn plain(home: Home, title: impl Into<String>) -> Story {
@@ -58,11 +77,23 @@ impl Story {
     }
 
     fn new(home: Home, title: String, sort: Sort) -> Story {
-        Story { key: title.clone(), title, home, sort }
+        Story { id: StoryId::Text(title), title: None, home, sort }
     }
 
     pub(crate) fn titled(self, title: String) -> Story {
-        Story { title, ..self }
+        Story { title: Some(title), ..self }
+    }
+
+    pub(crate) fn key(&self) -> Cow<'_, str> {
+        match &self.id {
+            StoryId::Text(text) => text.into(),
+            call @ StoryId::Call(..) => call.to_string().into(),
+        }
+    }
+
+    /// Says in full what the story is about.
+    pub(crate) fn title(&self) -> Cow<'_, str> {
+        self.title.as_deref().map_or_else(|| self.key(), Cow::from)
     }
 }
 
@@ -74,6 +105,21 @@ pub(crate) fn class_of(title: &str) -> &str {
         true => title[..particular].trim_end(),
         false => title[..particular].rfind(' ').map_or("", |space| &title[..space]),
     }
+}
+
+/// Returns the letters with which a value is displayed first: `put` of `put k v`. The rest of the value is not formatted.
+pub fn first_word(value: &dyn fmt::Display) -> String {
+    struct Word(String);
+    impl Write for Word {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            let end = text.find(|c: char| !c.is_alphabetic() && c != '-' && c != '_');
+            self.0 += &text[..end.unwrap_or(text.len())];
+            end.map_or(Ok(()), |_| Err(fmt::Error))
+        }
+    }
+    let mut word = Word(String::new());
+    let _ = write!(word, "{value}");
+    word.0
 }
 
 /// What somebody who was asked says, for the row of the question: `yes`, or `no: voted for n2`. A viewer has room for some thirty characters.
@@ -211,6 +257,12 @@ pub trait Narrator<N: Node> {
         None
     }
 
+    /// The leader that a node with this view follows or is. The election of a real node begins when that leader was last heard.
+    fn leader(&self, view: &N::View) -> Option<NodeId> {
+        let _ = view;
+        None
+    }
+
     /// What this message says to the question that it answers. It counts more than what the events of the same step say.
     fn answer(&self, message: &N::Message) -> Option<Verdict> {
         let _ = message;
@@ -233,6 +285,11 @@ pub trait Narrator<N: Node> {
     fn request_title(&self, request: &N::Request) -> String {
         let _ = request;
         "call".to_owned()
+    }
+
+    /// The name of a call's span at a real node: `put`. The name must not contain a key or a value, which may be secret.
+    fn request_name(&self, request: &N::Request) -> String {
+        first_word(&class_of(&self.request_title(request)))
     }
 
     /// A timer's name.
@@ -271,6 +328,12 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     }
     fn turn(&mut self, node: NodeId, event: &N::Event) -> Option<Turn> {
         (**self).turn(node, event)
+    }
+    fn leader(&self, view: &N::View) -> Option<NodeId> {
+        (**self).leader(view)
+    }
+    fn request_name(&self, request: &N::Request) -> String {
+        (**self).request_name(request)
     }
     fn answer(&self, message: &N::Message) -> Option<Verdict> {
         (**self).answer(message)

@@ -5,6 +5,14 @@
 //! truth values, and no text of a request or a message: that may be a secret.
 mod teller;
 pub use teller::{NodeTeller, Settings};
+mod book;
+mod elections;
+mod span_ids;
+
+mod headers;
+pub use headers::Headers;
+mod variables;
+pub use variables::Rules;
 
 mod encode;
 pub use encode::Batch;
@@ -12,7 +20,11 @@ pub use encode::Batch;
 #[cfg(feature = "nodes")]
 mod export;
 #[cfg(feature = "nodes")]
-pub use export::{Export, Meter, Resource};
+pub use export::{Export, Meter};
+#[cfg(feature = "nodes")]
+mod resource;
+#[cfg(feature = "nodes")]
+pub use resource::Resource;
 #[cfg(feature = "nodes")]
 mod metrics;
 #[cfg(feature = "nodes")]

@@ -249,12 +249,12 @@ impl<'a> Recorded<'a> {
 
     /// To the messages of a story, if there were any.
     fn messages_of(&self, story: &Story) -> Option<Link> {
-        self.story_of.get(&story.key).map(|trace| self.link((*trace, 0)))
+        self.story_of.get(&*story.key()).map(|trace| self.link((*trace, 0)))
     }
 
     /// To the story of a call, if it was recorded.
     fn call(&self, story: &Story) -> Option<Link> {
-        self.call_of.get(&*story.key).map(|nth| link(self.ids, self.changes + nth))
+        self.call_of.get(&*story.key()).map(|nth| link(self.ids, self.changes + nth))
     }
 }
 

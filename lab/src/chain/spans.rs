@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Timer, View};
 use synod_kv::{Command, Store};
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Task, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story, Task, Verdict, first_word};
 
 use super::ChainNode;
 
@@ -121,6 +121,10 @@ impl Narrator<ChainNode> for ChainNarrator {
             ChainEvent::Excluded { joining: None, .. } => ends("it was not heard, or took too long", true),
             _ => Vec::new(),
         }
+    }
+
+    fn request_name(&self, request: &Command) -> String {
+        first_word(request)
     }
 
     fn request_title(&self, request: &Command) -> String {

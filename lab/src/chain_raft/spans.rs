@@ -1,7 +1,7 @@
 //! Which trace in Jaeger steps and messages belong to. There is a trace for each call of a client, as for any chain, and one
 //! for each timer of each node in a term or epoch.
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story, Verdict, first_word};
 
 use super::node::{ChainRaftNode, Event, Message, Timer, View};
 use crate::chain::{ChainNarrator, ChainNode};
@@ -64,6 +64,10 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
             Event::Chain(event) => Narrator::<ChainNode>::verdict(&mut self.chain, node, event),
             Event::Raft(_) => None,
         }
+    }
+
+    fn request_name(&self, request: &synod_kv::Command) -> String {
+        first_word(request)
     }
 
     fn request_title(&self, request: &synod_kv::Command) -> String {

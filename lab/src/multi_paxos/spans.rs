@@ -8,7 +8,7 @@ use synod_paxos::{
     multi::{self, MultiPaxosEvent, MultiPaxosMessage, Timer, View},
 };
 use synod_protocol::{Effect, NodeId, Step, What};
-use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict, first_word};
 
 use super::{MultiPaxosNode, Request};
 
@@ -125,6 +125,14 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
             MultiPaxosEvent::SteppedDown { .. } => Some(Turn::Resigns { why: "hears of a later ballot" }),
             _ => None,
         }
+    }
+
+    fn leader(&self, view: &View) -> Option<NodeId> {
+        view.leader
+    }
+
+    fn request_name(&self, request: &Request) -> String {
+        first_word(request)
     }
 
     fn request_title(&self, request: &Request) -> String {

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, marker::PhantomData};
 use synod_kv::Command;
 use synod_protocol::{Effect, Input, NodeId, Place, Step, What};
 use synod_raft::{Body, Entry, Index, Payload, RaftEvent, RaftMessage, Refusal, Term, Timer};
-use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict, first_word};
 
 use super::EitherNode;
 
@@ -206,6 +206,14 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             RaftEvent::TermAdvanced { .. } => Some(Turn::Resigns { why: "hears of a later term" }),
             _ => None,
         }
+    }
+
+    fn leader(&self, view: &N::View) -> Option<NodeId> {
+        N::basic_view(view).leader
+    }
+
+    fn request_name(&self, request: &N::Request) -> String {
+        first_word(request)
     }
 
     fn request_title(&self, request: &N::Request) -> String {

@@ -1,11 +1,14 @@
 //! The border between a node with its types and the server around it.
-use std::{fmt, io};
+use std::io;
 
 use serde_json::Value as Json;
 use synod_protocol::{Answer, Caller, Loss, Node, NodeId, PacketId, Step, Time};
 use synod_runtime_log::Replay;
 
 use crate::Recorder;
+
+mod context;
+pub use context::{Context, Headers};
 
 /// A node whose log is being read.
 pub trait Unbooted: Replay {
@@ -132,35 +135,4 @@ pub trait Tracer<N: Node> {
 
     /// The server calls this at least ten times a second.
     fn flush(&mut self, now: Time);
-}
-
-/// A span in another process. As text it is W3C's `traceparent`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Context {
-    pub trace: u128,
-    pub span: u64,
-    pub is_sampled: bool,
-}
-
-impl Context {
-    /// A header that makes no sense counts as none, as W3C asks.
-    pub fn parse(traceparent: &str) -> Option<Context> {
-        let mut parts = traceparent.split('-');
-        let mut hex = |digits| {
-            let part = parts.next().filter(|it| it.len() == digits && !it.starts_with('+'))?;
-            u128::from_str_radix(part, 16).ok()
-        };
-        let (version, trace, span, flags) = (hex(2)?, hex(32)?, hex(16)? as u64, hex(2)?);
-        (version != 0xff && trace != 0 && span != 0).then_some(Context {
-            trace,
-            span,
-            is_sampled: flags & 1 == 1,
-        })
-    }
-}
-
-impl fmt::Display for Context {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "00-{:032x}-{:016x}-0{}", self.trace, self.span, u8::from(self.is_sampled))
-    }
 }

@@ -36,7 +36,8 @@ impl Target {
         let mut warnings = Vec::new();
 
         let named = either("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL");
-        let (protocol, is_json) = match named.as_ref().map(|(_, name)| name.trim()) {
+        let (protocol, is_json) = match named.as_ref().map(|(_, name)| name.trim().to_lowercase()).as_deref()
+        {
             Some("grpc") => (Some(Protocol::Grpc), false),
             Some("http/protobuf") => (Some(Protocol::Http), false),
             Some("http/json") => (Some(Protocol::Http), true),
@@ -66,7 +67,7 @@ impl Target {
             target.headers = headers_of(&headers).map_err(|why| TargetError::Variable { variable, why })?;
         }
         let compression = either("OTEL_EXPORTER_OTLP_TRACES_COMPRESSION", "OTEL_EXPORTER_OTLP_COMPRESSION");
-        match compression.as_ref().map(|(_, name)| name.trim()) {
+        match compression.as_ref().map(|(_, name)| name.trim().to_lowercase()).as_deref() {
             Some("gzip") => target.compresses = true,
             Some("none") => {}
             _ => ignore(&mut warnings, compression, "no compression; there are gzip and none"),

@@ -180,7 +180,7 @@ pub(super) fn gzipped(body: &[u8]) -> Vec<u8> {
 }
 
 /// Reads `%2C` as a comma, and so on. `None`: a sign of per cent has no two digits after it.
-pub(super) fn unescaped(text: &str) -> Option<Vec<u8>> {
+pub(crate) fn unescaped(text: &str) -> Option<Vec<u8>> {
     let mut parts = text.split('%');
     let mut bytes = parts.next()?.as_bytes().to_vec();
     for part in parts {

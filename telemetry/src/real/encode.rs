@@ -2,26 +2,41 @@
 //!
 //! A node makes several spans for each call. With OTLP's structs, each would take a dozen allocations, and more time than the step that
 //! it tells of. The numbers of the fields are those of `opentelemetry/proto/trace/v1/trace.proto`.
-use super::Context;
-use crate::{
-    attribute::{Attribute, Value},
-    span::Kind,
-};
+use std::{collections::BTreeMap, fmt::Display, io::Write};
 
-/// A node has spans of three services: its own, its algorithm's for changes of leader, and that of the clients.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+use synod_protocol::NodeId;
+
+use super::Context;
+use crate::attribute::{Attribute, Value};
+
+/// Jaeger colours a span by its service, and searches by it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Service {
     Node,
+    /// This service has the changes of leader.
     Algorithm,
     Clients,
+    /// A candidate writes the row of each vote in the service of the voter.
+    Peer(NodeId),
+}
+
+/// The values are those of OTLP's `SpanKind`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Internal = 1,
+    Server = 2,
+    Producer = 4,
+    Consumer = 5,
 }
 
 /// Spans that are ready to be sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Batch {
     /// For each [`Service`], the repeated field `spans` of a `ScopeSpans`.
-    pub(super) spans: [Vec<u8>; 3],
+    pub(super) spans: BTreeMap<Service, Vec<u8>>,
     pub(super) count: u64,
+    /// The length of all `spans`. The node asks for it at each turn of its loop.
+    bytes: usize,
 }
 
 impl Batch {
@@ -30,36 +45,45 @@ impl Batch {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.spans.iter().map(Vec::len).sum()
+        self.bytes
+    }
+
+    /// Takes the spans out, and keeps room for as many.
+    pub(super) fn take(&mut self) -> Batch {
+        let spans =
+            self.spans.iter().map(|(service, spans)| (*service, Vec::with_capacity(spans.len()))).collect();
+        std::mem::replace(self, Batch { spans, count: 0, bytes: 0 })
     }
 
     /// Adds a span. Times are nanoseconds since 1970, and the name is given in pieces. `rest` writes attributes, events and links.
     pub(super) fn add(&mut self, head: &Head<'_>, rest: impl FnOnce(&mut Fields<'_>)) {
         self.count += 1;
-        Fields(&mut self.spans[head.service as usize]).message(2, |span| {
+        let spans = self.spans.entry(head.service).or_default();
+        let before = spans.len();
+        Fields(spans).sized::<2>(2, |span| {
             span.bytes(1, &head.context.trace.to_be_bytes());
             span.bytes(2, &head.context.span.to_be_bytes());
+            if !head.tracestate.is_empty() {
+                span.bytes(3, head.tracestate.as_bytes());
+            }
             if let Some(parent) = head.parent {
                 span.bytes(4, &parent.to_be_bytes());
             }
             span.message(5, |name| head.name.iter().for_each(|piece| name.0.extend(piece.as_bytes())));
-            let kind = match head.kind {
-                Kind::Internal => 1,
-                Kind::Producer => 4,
-                Kind::Consumer => 5,
-            };
-            span.number(6, kind);
+            span.number(6, head.kind as u64);
             span.fixed(7, head.start);
             // A span that lasts no time has no bar.
             span.fixed(8, head.end.max(head.start + 1_000));
             rest(span);
         });
+        self.bytes += spans.len() - before;
     }
 }
 
 pub(super) struct Head<'a> {
     pub(super) service: Service,
     pub(super) context: Context,
+    pub(super) tracestate: &'a str,
     pub(super) parent: Option<u64>,
     pub(super) name: &'a [&'a str],
     pub(super) kind: Kind,
@@ -74,6 +98,10 @@ pub(super) struct Fields<'a>(pub(super) &'a mut Vec<u8>);
 impl Fields<'_> {
     pub(super) fn text(&mut self, key: &str, text: &str) {
         self.key_value(9, key, |value| value.bytes(1, text.as_bytes()));
+    }
+
+    pub(super) fn displayed(&mut self, key: &str, text: &dyn Display) {
+        self.key_value(9, key, |value| value.message(1, |bytes| drop(write!(bytes.0, "{text}"))));
     }
 
     pub(super) fn attributes(&mut self, attributes: &[Attribute]) {
@@ -120,37 +148,49 @@ impl Fields<'_> {
         });
     }
 
-    /// One byte is kept free for the length. A longer message is moved.
     pub(super) fn message(&mut self, field: u8, fill: impl FnOnce(&mut Fields<'_>)) {
-        self.0.extend([field << 3 | 2, 0]);
+        self.sized::<1>(field, fill);
+    }
+
+    /// Keeps `ROOM` bytes free for the length, and moves a message that needs more. Protobuf allows a varint to have leading zeros.
+    fn sized<const ROOM: usize>(&mut self, field: u8, fill: impl FnOnce(&mut Fields<'_>)) {
+        self.0.push(field << 3 | 2);
+        self.0.extend([0; ROOM]);
         let start = self.0.len();
         fill(self);
-        let (end, length) = (self.0.len(), self.0.len() - start);
-        self.0[start - 1] = length as u8;
-        if length >= 0x80 {
-            self.0[start - 1] |= 0x80;
-            self.varint(length as u64 >> 7);
+        let (end, mut length) = (self.0.len(), self.0.len() - start);
+        for byte in &mut self.0[start - ROOM..start] {
+            (*byte, length) = (length as u8 | 0x80, length >> 7);
+        }
+        if length == 0 {
+            self.0[start - 1] &= 0x7f;
+        } else {
+            self.varint(length as u64);
             let longer = self.0.len() - end;
             self.0[start..].rotate_right(longer);
         }
     }
 
+    #[inline]
     pub(super) fn bytes(&mut self, field: u8, bytes: &[u8]) {
         self.0.push(field << 3 | 2);
         self.varint(bytes.len() as u64);
         self.0.extend_from_slice(bytes);
     }
 
+    #[inline]
     fn number(&mut self, field: u8, number: u64) {
         self.0.push(field << 3);
         self.varint(number);
     }
 
+    #[inline]
     fn fixed(&mut self, field: u8, number: u64) {
         self.0.push(field << 3 | 1);
         self.0.extend(number.to_le_bytes());
     }
 
+    #[inline]
     fn varint(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.0.push(number as u8 | 0x80);

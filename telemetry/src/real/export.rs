@@ -17,9 +17,15 @@ use prost::Message;
 use tokio::{runtime::Builder, time::timeout};
 use tonic::Code;
 
-use super::{Batch, Measured, Measurement, encode::Fields, metrics};
+use super::{
+    Batch, Measured, Measurement, Resource,
+    encode::{Fields, Service},
+    metrics,
+    resource::Resources,
+    variables::Variables,
+};
 use crate::{
-    attribute::{Attribute, key},
+    attribute::Attribute,
     live::{ExportError, Signal, Target, TargetError, connection::Connection},
     resource::{SCOPE, VERSION},
 };
@@ -28,17 +34,9 @@ use crate::{
 const QUEUE: usize = 32;
 /// A collector that has failed is left alone for this time.
 const PAUSE: Duration = Duration::from_secs(1);
-
-/// Says whose spans and metrics these are.
-#[derive(Clone, Debug)]
-pub struct Resource {
-    pub algorithm: String,
-    pub cluster: String,
-    /// The node's name: `n1`.
-    pub node: String,
-    /// Jaeger takes the spans of one host to have one clock, and otherwise warns of each step that begins after its message has left.
-    pub host: String,
-}
+/// The usual and the shortest time between two exports of the metrics.
+const INTERVAL: (Duration, Duration) = (Duration::from_secs(5), Duration::from_millis(100));
+const DROPPED: &str = "synod_spans_dropped_total";
 
 enum Job {
     Spans(Batch),
@@ -52,7 +50,7 @@ enum Job {
 pub struct Export {
     jobs: SyncSender<Job>,
     dropped: Arc<AtomicU64>,
-    /// The share of calls to trace. `None`: no spans are wanted.
+    /// The share of traces to keep. `None`: no spans are wanted.
     pub ratio: Option<f64>,
     /// How often metrics are due. `None`: none are wanted.
     pub interval: Option<Duration>,
@@ -74,38 +72,39 @@ impl Export {
         variable: &dyn Fn(&str) -> Option<String>,
         tell: impl Fn(&str) + Send + 'static,
     ) -> Result<Export, TargetError> {
-        let is = |name, value| variable(name).is_some_and(|it| it.trim().eq_ignore_ascii_case(value));
-        let is_off = |exporter| is("OTEL_SDK_DISABLED", "true") || is(exporter, "none");
-        let traces = Target::from_environment(endpoint, variable)?;
-        let metrics =
+        let mut traces = Target::from_environment(endpoint, variable)?;
+        let mut metrics =
             Target::from_environment(endpoint, |name| variable(&name.replace("TRACES", "METRICS")))?;
-        let mut warnings = traces.warnings().to_vec();
-        let mut number =
-            |name: &str, most: f64, usual| match variable(name).map(|it| it.trim().parse::<f64>()) {
-                None => usual,
-                Some(Ok(number)) if (0.0..=most).contains(&number) => number,
-                Some(_) => {
-                    warnings.push(format!("{name} is ignored: it is no number from 0 to {most}"));
-                    usual
-                }
-            };
-        let ratio = match variable("OTEL_TRACES_SAMPLER").unwrap_or_default() {
-            sampler if sampler.ends_with("always_off") => None,
-            sampler if sampler.ends_with("traceidratio") => Some(number("OTEL_TRACES_SAMPLER_ARG", 1.0, 1.0)),
-            _ => Some(1.0),
+        let mut variables = Variables::new(variable);
+        variables.warnings.extend_from_slice(traces.warnings());
+        let only_of_metrics = metrics.warnings().iter().filter(|warning| warning.contains("_TRACES_"));
+        variables.warnings.extend(only_of_metrics.map(|warning| warning.replacen("TRACES", "METRICS", 1)));
+        let is_on = variables.choice("OTEL_SDK_DISABLED", &["true", "false"]) != Some("true");
+        let mut is_wanted = |exporter| {
+            is_on && variables.choices(exporter, &["otlp", "none"]).is_none_or(|it| it.contains(&"otlp"))
         };
-        let interval =
-            Duration::from_millis(number("OTEL_METRIC_EXPORT_INTERVAL", 1e9, 5_000.0).max(100.0) as u64);
+        let (has_traces, has_metrics) =
+            (is_wanted("OTEL_TRACES_EXPORTER"), is_wanted("OTEL_METRICS_EXPORTER"));
+        let (_, ratio) = variables.rules();
+        let interval = variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(INTERVAL.0).max(INTERVAL.1);
+        for (target, name) in
+            [(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT"), (&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT")]
+        {
+            let limit = variables.millis(name).filter(|limit| !limit.is_zero());
+            target.patience.answer = target.patience.answer.min(limit.unwrap_or(Duration::MAX));
+        }
+        let resources = Resources::new(resource, &mut variables);
+        variables.warn_of_unsupported();
         let (jobs, queue) = mpsc::sync_channel(QUEUE);
         let export = Export {
             jobs,
             dropped: Arc::default(),
-            ratio: ratio.filter(|_| !is_off("OTEL_TRACES_EXPORTER")),
-            interval: Some(interval).filter(|_| !is_off("OTEL_METRICS_EXPORTER")),
-            warnings,
+            ratio: ratio.filter(|_| has_traces),
+            interval: has_metrics.then_some(interval),
+            warnings: variables.warnings,
         };
         let worker = Worker {
-            resources: resources(resource, variable),
+            resources,
             traces: Link::new(traces, Signal::Traces),
             metrics: Link::new(metrics.for_metrics(), Signal::Metrics),
             dropped: export.dropped.clone(),
@@ -149,29 +148,8 @@ impl Export {
     }
 }
 
-/// The attributes of the node's three services, in the order of a [`Batch`].
-fn resources(resource: &Resource, variable: &dyn Fn(&str) -> Option<String>) -> [Vec<(String, String)>; 3] {
-    let Resource { algorithm, cluster, node, host } = resource;
-    let name = variable("OTEL_SERVICE_NAME").filter(|name| !name.is_empty()).unwrap_or(algorithm.clone());
-    let given = variable("OTEL_RESOURCE_ATTRIBUTES").unwrap_or_default();
-    [format!("{name}-{node}"), name, "clients".to_owned()].map(|service| {
-        let own = [
-            (key::NAMESPACE, &**cluster),
-            ("service.instance.id", node),
-            (key::ALGORITHM, algorithm),
-            (key::HOST, host),
-            (key::ADDRESS, host),
-        ];
-        let given = given.split(',').filter_map(|pair| pair.split_once('='));
-        let all = own.into_iter().chain(given).chain([(key::SERVICE, &*service)]);
-        let all: std::collections::BTreeMap<_, _> =
-            all.map(|(key, value)| (key.trim(), value.trim())).collect();
-        all.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
-    })
-}
-
 struct Worker {
-    resources: [Vec<(String, String)>; 3],
+    resources: Resources,
     traces: Link,
     metrics: Link,
     dropped: Arc<AtomicU64>,
@@ -204,13 +182,15 @@ impl Worker {
                     self.dropped.fetch_add(lost, Ordering::Relaxed);
                 }
                 Job::Metrics(mut measurements) => {
+                    measurements.retain(|measurement| measurement.name != DROPPED);
                     measurements.push(Measurement {
-                        name: "synod_spans_dropped_total".into(),
+                        name: DROPPED.into(),
                         help: "Spans that did not reach the collector.".into(),
                         label: None,
                         value: Measured::Counter(self.dropped.load(Ordering::Relaxed) as f64),
                     });
-                    let request = metrics::request(&self.resources[0], measurements, (began, nanos()));
+                    let request =
+                        metrics::request(&self.resources.of(Service::Node), measurements, (began, nanos()));
                     let body = match self.metrics.target.is_json() {
                         true => serde_json::to_vec(&request).unwrap_or_default(),
                         false => request.encode_to_vec(),
@@ -225,14 +205,12 @@ impl Worker {
     /// Encodes an `ExportTraceServiceRequest`.
     fn request(&self, batch: &Batch) -> Vec<u8> {
         let mut body = Vec::with_capacity(batch.bytes() + 1_000);
-        for (resource, spans) in
-            self.resources.iter().zip(&batch.spans).filter(|(_, spans)| !spans.is_empty())
-        {
+        for (service, spans) in batch.spans.iter().filter(|(_, spans)| !spans.is_empty()) {
             Fields(&mut body).message(1, |of_resource| {
                 of_resource.message(1, |fields| {
-                    let attribute =
-                        |(key, value): &(String, String)| Attribute::new(key.clone(), value.clone());
-                    resource.iter().for_each(|pair| fields.attribute(1, &attribute(pair)));
+                    for (key, value) in self.resources.of(*service) {
+                        fields.attribute(1, &Attribute::new(key, value));
+                    }
                 });
                 of_resource.message(2, |of_scope| {
                     of_scope.message(1, |scope| {

@@ -68,7 +68,7 @@ impl<'a> Recorded<'a> {
             row.name = verdict.text.to_string();
             if let Some(story) = &verdict.about {
                 row.links.extend(self.call(story));
-                row.attributes.push(Attribute::new(key::CAUSE, story.title.clone()));
+                row.attributes.push(Attribute::new(key::CAUSE, story.title().into_owned()));
             }
         }
         let replies = || {

@@ -20,7 +20,7 @@ pub(crate) struct Noted {
 
 /// The tasks that are part of no call. Each is a story, with everything that was asked in it.
 pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
-    let is_story = |task: &&Noted| !recorded.call_of.contains_key(&*task.part_of.key);
+    let is_story = |task: &&Noted| !recorded.call_of.contains_key(&*task.part_of.key());
     let story = |task: &Noted| {
         let mut row = task.row(recorded, algorithm);
         row.name = format!("{}: {}", task.title, row.name);
@@ -39,7 +39,7 @@ pub(super) fn of_call(recorded: &Recorded<'_>, call: &str) -> Vec<Row> {
         row.rows = task.asked(recorded, Some(service));
         Some(row)
     };
-    recorded.notes.tasks.iter().filter(|task| task.part_of.key == call).filter_map(row).collect()
+    recorded.notes.tasks.iter().filter(|task| task.part_of.key() == call).filter_map(row).collect()
 }
 
 impl Noted {
@@ -55,7 +55,7 @@ impl Noted {
 
     /// The questions of that time, by one service or all.
     fn asked(&self, recorded: &Recorded<'_>, by: Option<&str>) -> Vec<Row> {
-        let Some(&trace) = recorded.story_of.get(&self.part_of.key) else { return Vec::new() };
+        let Some(&trace) = recorded.story_of.get(&*self.part_of.key()) else { return Vec::new() };
         let until = self.ended.map_or(recorded.end, |(at, ..)| at);
         let is_its = |at: &At| {
             let span = recorded.span(*at);

@@ -57,19 +57,19 @@ impl Book {
     }
 
     pub(super) fn find(&self, story: &Story) -> Option<usize> {
-        self.story_of.get(&story.key).copied()
+        self.story_of.get(&*story.key()).copied()
     }
 
     /// Begins a story: its root is the first span of a new trace.
     pub(super) fn begin(&mut self, story: Story, service: usize, at: Time) -> usize {
         let number = self.traces.len();
-        let name = class_of(&story.title).to_owned();
+        let name = class_of(&story.title()).to_owned();
         let mut root = Span::new(self.ids.root(number), name, service, Kind::Internal, at);
-        root.attributes.push(Attribute::new(key::STORY, story.title.clone()));
-        let id = self.ids.trace(&story.key);
+        root.attributes.push(Attribute::new(key::STORY, story.title().into_owned()));
+        let id = self.ids.trace(&story.key());
         let background = story.sort == Sort::Background;
         self.traces.push(Trace { id, background, spans: vec![root] });
-        self.story_of.insert(story.key.clone(), number);
+        self.story_of.insert(story.key().into_owned(), number);
         if story.sort != Sort::Plain {
             self.open.insert(number, story);
         }

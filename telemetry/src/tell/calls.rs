@@ -12,12 +12,12 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         let call = Story::call(caller.client, caller.number);
         let mut asked = Attribute::fields_under("request", request);
         let story = self.book.find(&call).unwrap_or_else(|| {
-            let title = format!("{} {}", self.narrator.request_title(request), call.key);
+            let title = format!("{} {}", self.narrator.request_title(request), call.key());
             let story = self.story(call.clone().titled(title));
             let root = self.book.span_mut(At::root_of(story));
             root.attributes.push(Attribute::new(key::CLIENT, caller.client.to_string()));
             root.attributes.extend(asked.iter().cloned());
-            self.notes.calls.push((call.key, story));
+            self.notes.calls.push((call.key().into_owned(), story));
             story
         });
         let root = self.book.id(At::root_of(story));

@@ -1,0 +1,144 @@
+//! W3C's trace context, as it comes with a client's request and travels between nodes.
+use std::{
+    collections::BTreeMap,
+    fmt, mem,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+/// The length of a `traceparent` of version 00.
+const LENGTH: usize = 55;
+
+/// A span in another process. As text it is W3C's `traceparent`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Context {
+    pub trace: u128,
+    pub span: u64,
+    pub is_sampled: bool,
+}
+
+/// The texts that travel with a [`Context`]. None of them has a line break, and an empty one is absent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Headers {
+    pub tracestate: Arc<str>,
+    pub baggage: Arc<str>,
+    /// The sender's tracer writes this for the receiver's tracer. A client cannot set it.
+    pub note: Arc<str>,
+}
+
+impl Context {
+    /// An invalid header counts as none, as W3C asks. A later version may have more fields, which are ignored.
+    pub fn parse(traceparent: &str) -> Option<Context> {
+        let (known, rest) = traceparent.trim_matches([' ', '\t']).as_bytes().split_at_checked(LENGTH)?;
+        let hex = |from: usize, to: usize| {
+            let digit = |byte: &u8| match byte {
+                b'0'..=b'9' => Some(byte - b'0'),
+                b'a'..=b'f' => Some(byte - b'a' + 10),
+                _ => None,
+            };
+            known[from..to].iter().try_fold(0_u64, |number, byte| Some(number << 4 | u64::from(digit(byte)?)))
+        };
+        let (version, span, flags) = (hex(0, 2)?, hex(36, 52)?, hex(53, 55)?);
+        let trace = u128::from(hex(3, 19)?) << 64 | u128::from(hex(19, 35)?);
+        let has_dashes = [2, 35, 52].iter().all(|at| known[*at] == b'-');
+        let ends_well = rest.is_empty() || version != 0 && rest[0] == b'-';
+        let is_valid = has_dashes && ends_well && version != 0xff && trace != 0 && span != 0;
+        is_valid.then_some(Context { trace, span, is_sampled: flags & 1 == 1 })
+    }
+
+    /// Reads `traceparent`, `tracestate` and `baggage`. `values` returns all values that the request has for a name.
+    pub fn from_request<'a, I: Iterator<Item = &'a str>>(
+        values: impl Fn(&'static str) -> I,
+    ) -> Option<Context> {
+        let mut parents = values("traceparent");
+        let context = Context::parse(parents.next().filter(|_| parents.next().is_none())?)?;
+        let joined = |name| values(name).collect::<Vec<_>>().join(",").into();
+        context.set_headers(Headers {
+            tracestate: joined("tracestate"),
+            baggage: joined("baggage"),
+            note: Arc::default(),
+        });
+        Some(context)
+    }
+
+    /// Reads the text of [`to_envelope`](Context::to_envelope).
+    pub fn from_envelope(text: &str) -> Option<Context> {
+        let (traceparent, rest) = text.split_at_checked(LENGTH)?;
+        let context = Context::parse(traceparent)?;
+        if let Some(lines) = rest.strip_prefix('-') {
+            let mut lines = lines.split('\n');
+            let mut line = || lines.next().unwrap_or_default().into();
+            context.set_headers(Headers { tracestate: line(), baggage: line(), note: line() });
+        }
+        Some(context)
+    }
+
+    /// Writes the `traceparent` for a peer. The headers follow after a dash, where nodes of earlier releases stop reading.
+    pub fn to_envelope(self) -> String {
+        let traceparent = self.traceparent();
+        match self.headers() {
+            Some(Headers { tracestate, baggage, note }) => {
+                format!("{traceparent}-{tracestate}\n{baggage}\n{note}")
+            }
+            None => traceparent,
+        }
+    }
+
+    /// Each traced message needs this text, and padded formatting takes several times as long as this loop.
+    fn traceparent(self) -> String {
+        let mut text = vec![b'-'; LENGTH];
+        let (high, low, flags) = ((self.trace >> 64) as u64, self.trace as u64, self.is_sampled.into());
+        for (digits, mut number) in
+            [(0..2, 0), (3..19, high), (19..35, low), (36..52, self.span), (53..55, flags)]
+        {
+            for digit in text[digits].iter_mut().rev() {
+                (*digit, number) = (b"0123456789abcdef"[number as usize & 0xf], number >> 4);
+            }
+        }
+        String::from_utf8(text).unwrap_or_default()
+    }
+
+    /// Returns the headers that were set for this span. The process forgets them after some thousand later ones.
+    pub fn headers(self) -> Option<Headers> {
+        let (table, key) = (table(), (self.trace, self.span));
+        table.young.get(&key).or_else(|| table.old.get(&key)).cloned()
+    }
+
+    pub fn set_headers(self, headers: Headers) {
+        let (mut table, key) = (table(), (self.trace, self.span));
+        let bytes = headers.tracestate.len() + headers.baggage.len() + headers.note.len();
+        // A client may send the same `traceparent` again, with other headers or with none.
+        table.old.remove(&key);
+        table.young.remove(&key);
+        if (1..=MOST_BYTES).contains(&bytes) {
+            if table.young.len() >= GENERATION.0 || table.bytes >= GENERATION.1 {
+                (table.old, table.bytes) = (mem::take(&mut table.young), 0);
+            }
+            table.bytes += bytes;
+            table.young.insert(key, headers);
+        }
+    }
+}
+
+impl fmt::Display for Context {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.traceparent())
+    }
+}
+
+/// Longer headers are dropped. W3C asks for 512 bytes of `tracestate` and 8,192 of `baggage`.
+const MOST_BYTES: usize = 32 << 10;
+/// A generation ends at so many entries or bytes. An entry has to last only while its message waits in a queue of the node.
+const GENERATION: (usize, usize) = (4_096, 8 << 20);
+
+/// A [`Context`] is `Copy`, so its headers are kept here, under the ids of its span.
+struct Table {
+    young: BTreeMap<(u128, u64), Headers>,
+    old: BTreeMap<(u128, u64), Headers>,
+    /// The bytes that were added to `young`.
+    bytes: usize,
+}
+
+fn table() -> MutexGuard<'static, Table> {
+    static TABLE: Mutex<Table> = Mutex::new(Table { young: BTreeMap::new(), old: BTreeMap::new(), bytes: 0 });
+    TABLE.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,398 @@
+//! The spans of a real node that have begun and not ended: the roots of stories, and the packets that wait for the disk.
+//!
+//! Nothing here depends on the algorithm, so it is compiled once.
+use std::{
+    collections::{BTreeMap, HashMap},
+    rc::Rc,
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use synod_protocol::{Caller, Loss, NodeId, Time};
+
+use super::{
+    Batch, Context, Headers, Rules, Settings,
+    elections::{Elections, Note, Pen},
+    encode::{Head, Kind, Service},
+    span_ids::{SpanIds, root_of},
+};
+use crate::{
+    Detail,
+    attribute::{Attribute, key},
+    ids::{hash, mix},
+    narrator::{Home, Milestone, Sort, Story, StoryId, class_of},
+    tell::loss_name,
+};
+
+const SECOND: u64 = 1_000_000_000;
+/// A batch of this size is sent at once.
+const BATCH_BYTES: usize = 512 << 10;
+/// Heartbeats and the like begin a new trace after this time, so that no trace grows for ever.
+const BACKGROUND_LASTS: u64 = 5 * SECOND;
+/// A call or an attempt that has no outcome by then is sent without one.
+const STORY_LASTS: u64 = 15 * SECOND;
+/// A packet has links to so many other calls that it serves.
+const MOST_LINKS: usize = 16;
+const MOST_EVENTS: usize = 100;
+/// The ids of attempts, such as elections, end with this byte. Only their spans have the fields of messages and events, which take longer
+/// to collect than all else.
+const WITH_FIELDS: u128 = 0xff;
+
+pub(super) struct Book {
+    pub(super) settings: Settings,
+    pub(super) rules: Rules,
+    cluster: u64,
+    /// The moment at which the node's clock read zero, and the present one, in nanoseconds since 1970.
+    epoch: u64,
+    pub(super) now: u64,
+    ids: SpanIds,
+    pub(super) batch: Batch,
+    sent_at: u64,
+    stories: HashMap<StoryId, Root>,
+    /// The outputs that have not left, by their steps and effects.
+    outputs: BTreeMap<(u64, u32), Output>,
+    /// The packet of the last step, and when it left. The next step may say that it was dropped.
+    leaving: Option<(Output, u64)>,
+    elections: Elections,
+}
+
+/// A span, with what its children inherit.
+#[derive(Clone)]
+pub(super) struct Scope {
+    pub(super) context: Context,
+    /// The span below which packets stand. `None`: a node of an earlier release has not named it.
+    root: Option<u64>,
+    headers: Option<Rc<Headers>>,
+}
+
+struct Root {
+    scope: Scope,
+    parent: Option<u64>,
+    sort: Sort,
+    name: String,
+    start: u64,
+    events: Vec<Event>,
+    /// The step that answered this call, and when it did.
+    answered: Option<(Context, u64)>,
+}
+
+type Event = (u64, &'static str, Vec<Attribute>);
+
+pub(super) struct Output {
+    pub(super) scope: Scope,
+    parent: u64,
+    name: &'static str,
+    to: NodeId,
+    start: u64,
+    pub(super) attributes: Vec<Attribute>,
+    pub(super) note: Option<Note>,
+    links: Vec<Context>,
+}
+
+impl Scope {
+    pub(super) fn of_packet(context: Context, headers: Option<Headers>) -> Scope {
+        Scope { context, root: root_of(context), headers: inherited(headers) }
+    }
+
+    pub(super) fn tracestate(&self) -> &str {
+        self.headers.as_ref().map_or("", |headers| &headers.tracestate)
+    }
+
+    pub(super) fn has_fields(&self) -> bool {
+        self.context.is_sampled && self.context.trace & 0xff == WITH_FIELDS
+    }
+}
+
+fn inherited(headers: Option<Headers>) -> Option<Rc<Headers>> {
+    let headers = headers.filter(|it| !it.tracestate.is_empty() || !it.baggage.is_empty())?;
+    Some(Rc::new(Headers { note: Default::default(), ..headers }))
+}
+
+/// Traces and their roots.
+impl Book {
+    pub(super) fn new(settings: Settings) -> Book {
+        let seed = hash(settings.node.0.into(), &format!("{:?}", SystemTime::now()));
+        Book {
+            cluster: hash(0, &settings.cluster),
+            ids: SpanIds::new(settings.node, mix(seed)),
+            elections: Elections::new(settings.node, seed),
+            settings,
+            rules: Rules::default(),
+            epoch: 0,
+            now: 0,
+            batch: Batch::default(),
+            sent_at: 0,
+            stories: HashMap::new(),
+            outputs: BTreeMap::new(),
+            leaving: None,
+        }
+    }
+
+    pub(super) fn start_clock(&mut self) {
+        self.epoch = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_nanos() as u64);
+    }
+
+    #[inline]
+    pub(super) fn set_time(&mut self, now: Time) {
+        self.now = self.epoch + now.0;
+    }
+
+    #[inline]
+    pub(super) fn elections(&mut self) -> (&mut Elections, Pen<'_>) {
+        (&mut self.elections, Pen { batch: &mut self.batch, ids: &mut self.ids, now: self.now })
+    }
+
+    /// Decides as `TraceIdRatioBased` of OpenTelemetry's SDK for Rust does, so that both keep the same traces.
+    fn is_in_ratio(&self, trace: u128) -> bool {
+        trace as u64 >> 1 < (self.settings.ratio * (1_u64 << 63) as f64) as u64
+    }
+
+    pub(super) fn child(&mut self, parent: &Scope) -> Scope {
+        Scope { context: Context { span: self.ids.random(), ..parent.context }, ..parent.clone() }
+    }
+
+    fn root(&mut self, trace: u128, is_sampled: bool, headers: Option<Rc<Headers>>) -> Scope {
+        let span = self.ids.root(trace);
+        Scope { context: Context { trace, span, is_sampled }, root: Some(span), headers }
+    }
+
+    pub(super) fn new_trace(&mut self, sort: Sort) -> Scope {
+        let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random() << 8);
+        match sort {
+            Sort::Attempt => self.root(trace | WITH_FIELDS, self.settings.ratio > 0.0, None),
+            _ => {
+                self.root(trace, self.settings.detail == Detail::Everything && self.is_in_ratio(trace), None)
+            }
+        }
+    }
+
+    /// Finds the root of a story. A story of this node begins if it is not open. Other stories have their roots elsewhere.
+    pub(super) fn story(&mut self, story: Story) -> Option<Scope> {
+        if let Some(root) = self.stories.get(&story.id) {
+            return Some(root.scope.clone());
+        }
+        if story.home != Home::Node(self.settings.node) {
+            return None;
+        }
+        let scope = self.new_trace(story.sort);
+        let root = self.begin(&scope, None, story.sort, class_of(&story.title()).to_owned());
+        // A story without an outcome has nothing to wait for, and a process that is killed would take its root with it.
+        if story.sort != Sort::Attempt {
+            self.write_root(&story.id, &root, None);
+        }
+        self.stories.insert(story.id, root);
+        Some(scope)
+    }
+
+    fn begin(&self, scope: &Scope, parent: Option<u64>, sort: Sort, name: String) -> Root {
+        Root { scope: scope.clone(), parent, sort, name, start: self.now, events: Vec::new(), answered: None }
+    }
+
+    pub(super) fn called(
+        &mut self,
+        caller: Caller,
+        parent: Option<Context>,
+        headers: Option<Headers>,
+        name: &dyn Fn() -> String,
+    ) -> Context {
+        let headers = inherited(headers.map(|headers| headers.checked(&self.rules)));
+        let parent = parent.filter(|_| self.rules.takes_trace_context);
+        let high = mix(mix(self.cluster ^ u64::from(caller.client.0)) ^ caller.number);
+        let trace = parent.map_or(u128::from(high) << 64 | u128::from(mix(high) << 8), |parent| parent.trace);
+        let decided = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
+        let scope = self.root(trace, decided.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
+        let name = if scope.context.is_sampled { name() } else { String::new() };
+        let root = self.begin(&scope, parent.map(|parent| parent.span), Sort::Call, name);
+        let id = StoryId::Call(caller.client, caller.number);
+        // A client that tries again at the same node has given the last try up.
+        if let Some(earlier) = self.stories.insert(id.clone(), root) {
+            self.write_root(&id, &earlier, Some("tried again"));
+        }
+        scope.context
+    }
+
+    pub(super) fn took_request(&mut self, caller: Caller, mut events: Vec<Event>) {
+        // The milestones of the step are among its events.
+        if let Some(root) = self.stories.get_mut(&StoryId::Call(caller.client, caller.number)) {
+            events.truncate(MOST_EVENTS);
+            root.events = events;
+        }
+    }
+
+    pub(super) fn milestone(&mut self, Milestone { story, outcome }: Milestone, event: &dyn Fn() -> Event) {
+        let id = story.id.clone();
+        if outcome.is_none() {
+            self.story(story);
+        }
+        let has_room = |root: &&mut Root| root.scope.context.is_sampled && root.events.len() < MOST_EVENTS;
+        if let Some(root) = self.stories.get_mut(&id).filter(has_room) {
+            root.events.push(event());
+        }
+        if let Some(outcome) = outcome {
+            self.end(&id, &outcome);
+        }
+    }
+
+    pub(super) fn end(&mut self, id: &StoryId, outcome: &str) {
+        if let Some(root) = self.stories.remove(id).filter(|it| matches!(it.sort, Sort::Attempt | Sort::Call))
+        {
+            self.write_root(id, &root, Some(outcome));
+        }
+    }
+
+    fn write_root(&mut self, id: &StoryId, root: &Root, outcome: Option<&str>) {
+        let Root { ref scope, parent, start, .. } = *root;
+        if !scope.context.is_sampled {
+            return;
+        }
+        let (service, kind, name) = match (root.sort, outcome) {
+            (Sort::Call, _) if root.name.is_empty() => (Service::Clients, Kind::Server, ["call", "", ""]),
+            (Sort::Call, _) => (Service::Clients, Kind::Server, [&*root.name, "", ""]),
+            (_, Some(outcome)) => (Service::Node, Kind::Internal, [&*root.name, ": ", outcome]),
+            (_, None) => (Service::Node, Kind::Internal, [&*root.name, "", ""]),
+        };
+        let (context, tracestate) = (scope.context, scope.tracestate());
+        // A call whose client has gone ends with its answer.
+        let unheard = root.answered.filter(|_| outcome == Some(UNKNOWN)).map(|(_, at)| at);
+        let end = unheard.unwrap_or(self.now);
+        self.batch.add(
+            &Head { service, context, tracestate, parent, name: &name, kind, start, end },
+            |span| {
+                span.displayed(key::STORY, id);
+                outcome.inspect(|outcome| span.text(key::OUTCOME, outcome));
+                root.events.iter().for_each(|(at, name, attributes)| span.event(*at, name, attributes));
+                if let Some((step, _)) =
+                    root.answered.filter(|(step, _)| step.is_sampled && step.trace != context.trace)
+                {
+                    span.link(step);
+                }
+                if root.sort == Sort::Call && outcome == Some(UNKNOWN) {
+                    span.text(key::ERROR_TYPE, "timeout");
+                    span.error("the client got no answer");
+                }
+            },
+        );
+    }
+}
+
+/// The outcome of a story that has lasted too long.
+const UNKNOWN: &str = "unknown";
+
+/// Packets.
+impl Book {
+    /// An output belongs to the first of its stories that is traced here, or else to the trace of its step.
+    pub(super) fn output(
+        &mut self,
+        at: (u64, u32),
+        step: &Scope,
+        stories: Vec<Story>,
+        name: &'static str,
+        to: NodeId,
+    ) -> &mut Output {
+        let (mut home, mut links) = (None::<Scope>, Vec::new());
+        for story in stories {
+            let Some(root) = self.story(story) else { continue };
+            match &home {
+                Some(home) if home.context.is_sampled => {
+                    links.extend(root.context.is_sampled.then_some(root.context))
+                }
+                Some(_) if !root.context.is_sampled => {}
+                _ => home = Some(root),
+            }
+            if links.len() == MOST_LINKS {
+                break;
+            }
+        }
+        let mut scope = home.unwrap_or_else(|| step.clone());
+        let parent = scope.root.unwrap_or(step.context.span);
+        scope.context.span = self.ids.packet(scope.context.trace, scope.root);
+        if scope.context.is_sampled && step.context.is_sampled && step.context.span != parent {
+            links.push(step.context);
+        }
+        let output =
+            Output { scope, parent, name, to, start: self.now, attributes: Vec::new(), note: None, links };
+        self.outputs.entry(at).or_insert(output)
+    }
+
+    /// An answer to a client of this node is the end of the call's span, and has none of its own.
+    pub(super) fn reply(&mut self, at: (u64, u32), step: &Scope, caller: Caller) {
+        if caller.via != self.settings.node {
+            self.output(at, step, vec![Story::call(caller.client, caller.number)], "answer", caller.via);
+        } else if let Some(root) = self.stories.get_mut(&StoryId::Call(caller.client, caller.number)) {
+            root.answered = Some((step.context, self.now));
+        }
+    }
+
+    pub(super) fn sent(&mut self, cause: u64, effect: u32) -> Option<(Context, Option<Headers>)> {
+        let output = self.outputs.remove(&(cause, effect))?;
+        let mut headers = output.scope.headers.as_deref().cloned();
+        if let Some(note) = &output.note {
+            headers.get_or_insert_default().note = note.to_string().into();
+        }
+        Some((self.leaving.insert((output, self.now)).0.scope.context, headers))
+    }
+
+    #[inline]
+    pub(super) fn finish_packet(&mut self, loss: Option<Loss>) {
+        if self.leaving.is_some() {
+            self.write_packet(loss);
+        }
+    }
+
+    fn write_packet(&mut self, loss: Option<Loss>) {
+        let Some((output, end)) = self.leaving.take().filter(|(it, _)| it.scope.context.is_sampled) else {
+            return;
+        };
+        let (context, tracestate, start) = (output.scope.context, output.scope.tracestate(), output.start);
+        if let Some(Note::Asks(question)) = output.note {
+            self.elections.has_left(question, context, end, loss);
+        }
+        let (service, parent, kind) = (Service::Node, Some(output.parent), Kind::Producer);
+        let name = [output.name, " to ", &output.to.to_string()];
+        self.batch.add(
+            &Head { service, context, tracestate, parent, name: &name, kind, start, end },
+            |span| {
+                span.attributes(&output.attributes);
+                span.attributes(&[Attribute::new(key::TO, u64::from(output.to.0))]);
+                output.links.iter().for_each(|link| span.link(*link));
+                if let Some(why) = loss {
+                    span.attributes(&[
+                        Attribute::new(key::LOST, true),
+                        Attribute::new(key::ERROR_TYPE, loss_name(why)),
+                    ]);
+                    span.error(&format!("dropped: {why}"));
+                }
+            },
+        );
+    }
+
+    pub(super) fn send_if_due(&mut self) {
+        if u128::from(self.now - self.sent_at) >= self.rules.delay.as_nanos()
+            || self.batch.bytes() >= BATCH_BYTES
+        {
+            self.send(false);
+        }
+    }
+
+    fn send(&mut self, is_last: bool) {
+        self.finish_packet(None);
+        let is_over = |root: &Root| {
+            let has_outcome = matches!(root.sort, Sort::Attempt | Sort::Call);
+            is_last || self.now - root.start >= if has_outcome { STORY_LASTS } else { BACKGROUND_LASTS }
+        };
+        let over: Vec<StoryId> =
+            self.stories.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();
+        over.iter().for_each(|id| self.end(id, UNKNOWN));
+        let (elections, mut pen) = self.elections();
+        elections.write_what_is_over(is_last, &mut pen);
+        self.sent_at = self.now;
+        if self.batch.count > 0 {
+            (self.settings.sink)(self.batch.take());
+        }
+    }
+}
+
+impl Drop for Book {
+    fn drop(&mut self) {
+        self.send(true);
+    }
+}

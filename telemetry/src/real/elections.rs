@@ -1,0 +1,473 @@
+//! A change of leader among real nodes as a flat trace, with the rows that `rows/leaders.rs` makes of a simulated one.
+//!
+//! ```text
+//!   raft        term 02: n3 leads after n1          from the last heartbeat to the victory
+//!     raft-n1   last heartbeat to n3
+//!     raft-n3   election: won, 2 of 3 votes
+//!       raft-n1 n1: not reached (vote)
+//!       raft-n2 n2: yes (vote)                      from the question to the answer
+//! ```
+//!
+//! No node sees the whole run, so each candidate writes the rows of its own campaigns. The tellers help each other by a [`Note`] on a
+//! packet: a voter tells its reason, and the winner tells the losers which trace their rows belong to.
+use std::{fmt, mem};
+
+use synod_protocol::{Loss, NodeId};
+
+use super::{
+    Batch, Context,
+    encode::{Fields, Head, Kind, Service},
+    span_ids::SpanIds,
+};
+use crate::{
+    attribute::{Attribute, key},
+    ids::mix,
+    narrator::{Turn, Verdict},
+};
+
+/// A winner waits this many nanoseconds for late votes before it writes its trace.
+const LATE_VOTES: u64 = 500_000_000;
+/// A node that hears of no winner for this many nanoseconds writes its campaigns as a trace of their own.
+const NO_WINNER: u64 = 5_000_000_000;
+/// Viewers sort rows by their start in microseconds.
+const MICROSECOND: u64 = 1_000;
+
+/// What one teller says to the next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Note {
+    /// The packet is a candidate's question, which has this id.
+    Asks(u64),
+    Answers(u64, Option<Verdict>),
+    /// The sender has won. Its trace has this root, and begins at this time.
+    Leads(Context, u64),
+}
+
+impl fmt::Display for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Note::Asks(id) => write!(f, "asks {id}"),
+            Note::Answers(id, None) => write!(f, "answers {id}"),
+            Note::Answers(id, Some(Verdict { yes, text, .. })) => {
+                write!(f, "answers {id} {} {}", *yes == Some(true), text.replace('\n', " "))
+            }
+            Note::Leads(root, start) => write!(f, "leads {} {} {start}", root.span, root.trace),
+        }
+    }
+}
+
+impl Note {
+    /// `None`: there is no note, or it is one of a later release.
+    pub(super) fn read(text: &str) -> Option<Note> {
+        let mut words = text.splitn(4, ' ');
+        let (verb, id) = (words.next()?, words.next()?.parse().ok()?);
+        match (verb, words.next().zip(words.next())) {
+            ("asks", _) => Some(Note::Asks(id)),
+            ("answers", said) => {
+                let verdict = |(yes, text): (&str, &str)| Verdict {
+                    yes: yes.parse().ok(),
+                    ..Verdict::says(text.chars().take(100).collect::<String>())
+                };
+                Some(Note::Answers(id, said.map(verdict)))
+            }
+            ("leads", Some((trace, start))) => {
+                let root = Context { trace: trace.parse().ok()?, span: id, is_sampled: true };
+                Some(Note::Leads(root, start.parse().ok()?))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Writes spans. Times are nanoseconds since 1970.
+pub(super) struct Pen<'a> {
+    pub(super) batch: &'a mut Batch,
+    pub(super) ids: &'a mut SpanIds,
+    pub(super) now: u64,
+}
+
+pub(super) struct Elections {
+    node: NodeId,
+    /// The id of the latest question. It begins at random, so that a late answer to an earlier life matches nothing.
+    questions: u64,
+    /// The last leader, and when this node last heard it or was it. The time is unknown if the narrator names no leaders.
+    leader: Option<(NodeId, Option<u64>)>,
+    /// The campaigns of this node that are not written, oldest first.
+    campaigns: Vec<Campaign>,
+    won: Option<Victory>,
+}
+
+/// One attempt of this node to lead.
+struct Campaign {
+    began: u64,
+    /// The first step, in the trace that has the messages.
+    step: Context,
+    /// What the node asks for now: `pre-vote`, and then `vote`.
+    question: &'static str,
+    /// What the node stood for, if it got so far: `term 4`.
+    election: Option<String>,
+    asked: Vec<Question>,
+    /// When the node gave up, and why.
+    ended: Option<(u64, &'static str)>,
+}
+
+/// A question that is repeated counts once.
+struct Question {
+    id: u64,
+    to: NodeId,
+    what: &'static str,
+    start: u64,
+    /// The span of the first packet.
+    packet: Option<Context>,
+    fate: Fate,
+}
+
+enum Fate {
+    Open,
+    /// This node knows that the packet did not arrive.
+    Lost(Loss),
+    /// A peer that makes no spans, or is of an earlier release, tells no verdict.
+    Answered(u64, Option<Verdict>),
+}
+
+struct Victory {
+    root: Context,
+    title: String,
+    start: u64,
+    at: u64,
+    /// The name of the event by which the node leads.
+    event: &'static str,
+    before: Option<(NodeId, Option<u64>)>,
+    /// The last one was won.
+    campaigns: Vec<Campaign>,
+}
+
+/// Taking notes.
+impl Elections {
+    pub(super) fn new(node: NodeId, seed: u64) -> Elections {
+        Elections { node, questions: mix(!seed) >> 24, leader: None, campaigns: Vec::new(), won: None }
+    }
+
+    /// `step` is the span of the step that has the event.
+    pub(super) fn turn(&mut self, turn: Turn, event: &'static str, step: Context, pen: &mut Pen<'_>) {
+        match turn {
+            Turn::Asks { question, election } => match self.current() {
+                Some(it)
+                    if it.question != question && it.asked.iter().all(|asked| asked.what != question) =>
+                {
+                    (it.question, it.election) = (question, election.or(it.election.take()));
+                }
+                _ => {
+                    self.give_up(pen.now, "no majority answered in time");
+                    let campaign =
+                        Campaign { began: pen.now, step, question, election, asked: Vec::new(), ended: None };
+                    self.campaigns.extend(step.is_sampled.then_some(campaign));
+                }
+            },
+            Turn::Leads { term, .. } => self.wins(&term, event, pen),
+            Turn::Misses { leader } => {
+                self.leader = self.leader.filter(|(known, _)| *known == leader).or(Some((leader, None)));
+            }
+            Turn::Resigns { why } | Turn::GoesDown { how: why } => self.give_up(pen.now, why),
+        }
+    }
+
+    fn current(&mut self) -> Option<&mut Campaign> {
+        self.campaigns.last_mut().filter(|campaign| campaign.ended.is_none())
+    }
+
+    fn give_up(&mut self, now: u64, why: &'static str) {
+        if let Some(campaign) = self.current() {
+            campaign.ended = Some((now, why));
+        }
+    }
+
+    fn wins(&mut self, term: &str, event: &'static str, pen: &mut Pen<'_>) {
+        self.write_victory(pen);
+        let (node, before) = (self.node, self.leader.take());
+        let Some(first) = self.campaigns.first() else { return };
+        let title = match before {
+            Some((leader, _)) if leader == node => format!("{term}: {node} leads again"),
+            Some((leader, _)) => format!("{term}: {node} leads after {leader}"),
+            None => format!("{term}: {node} leads"),
+        };
+        let start = before.and_then(|(_, heard)| heard).unwrap_or(first.began).min(first.began);
+        let (root, campaigns) = (pen.new_trace(), mem::take(&mut self.campaigns));
+        self.won = Some(Victory { root, title, start, at: pen.now, event, before, campaigns });
+    }
+
+    /// This node leads, or has taken a message of the leader that it follows.
+    pub(super) fn hears(&mut self, leader: NodeId, note: Option<&Note>, pen: &mut Pen<'_>) {
+        self.leader = Some((leader, Some(pen.now)));
+        if self.campaigns.is_empty() {
+            return;
+        }
+        self.give_up(pen.now, "it hears a leader");
+        if let Some(Note::Leads(root, start)) = note {
+            let during = self.campaigns.split_off(self.campaigns.partition_point(|it| it.began < *start));
+            write_campaigns(&during, *root, pen.now, false, pen);
+        }
+        write_alone(self.node, &mem::take(&mut self.campaigns), pen);
+    }
+
+    /// Returns the note for a message of this node. `question` says what the message asks.
+    pub(super) fn sends(
+        &mut self,
+        to: NodeId,
+        now: u64,
+        question: &dyn Fn() -> Option<&'static str>,
+    ) -> Option<Note> {
+        let is_asking = |it: &&mut Campaign| it.ended.is_none() && question() == Some(it.question);
+        let Some(campaign) = self.campaigns.last_mut().filter(|_| to != self.node).filter(is_asking) else {
+            return self.won.as_ref().map(|won| Note::Leads(won.root, won.start));
+        };
+        let what = campaign.question;
+        if let Some(earlier) = campaign.asked.iter().find(|it| (it.to, it.what) == (to, what)) {
+            return Some(Note::Asks(earlier.id));
+        }
+        self.questions += 1;
+        campaign.asked.push(Question {
+            id: self.questions,
+            to,
+            what,
+            start: now,
+            packet: None,
+            fate: Fate::Open,
+        });
+        Some(Note::Asks(self.questions))
+    }
+
+    /// The questions whose rows are not written, newest first.
+    fn asked(&mut self) -> impl Iterator<Item = &mut Question> {
+        let campaigns = self.won.iter_mut().flat_map(|won| &mut won.campaigns).chain(&mut self.campaigns);
+        campaigns.flat_map(|campaign| &mut campaign.asked).rev()
+    }
+
+    pub(super) fn has_left(&mut self, id: u64, packet: Context, at: u64, loss: Option<Loss>) {
+        let Some(question) = self.asked().find(|it| it.id == id && !matches!(it.fate, Fate::Answered(..)))
+        else {
+            return;
+        };
+        if question.packet.is_none() {
+            (question.packet, question.start) = (Some(packet), at);
+        }
+        question.fate = loss.map_or(Fate::Open, Fate::Lost);
+    }
+
+    /// This node takes a message, which may ask something itself, and may belong to a trace.
+    pub(super) fn takes(
+        &mut self,
+        from: NodeId,
+        asks: bool,
+        trace: Option<u128>,
+        note: Option<&Note>,
+        now: u64,
+    ) {
+        if self.campaigns.is_empty() && self.won.is_none() {
+            return;
+        }
+        match note {
+            Some(Note::Answers(id, verdict)) => {
+                let is_meant =
+                    |it: &&mut Question| it.id == *id && !matches!(it.fate, Fate::Answered(_, Some(_)));
+                if let Some(question) = self.asked().find(is_meant) {
+                    question.fate = Fate::Answered(now, verdict.clone());
+                }
+            }
+            // A peer that writes no notes is taken to answer the latest question with its next message.
+            None if !asks => {
+                let is_meant = |it: &&mut Question| {
+                    let is_in_trace =
+                        it.packet.is_some_and(|packet| trace.is_none_or(|trace| trace == packet.trace));
+                    it.to == from && is_in_trace && matches!(it.fate, Fate::Open)
+                };
+                if let Some(question) = self.asked().find(is_meant) {
+                    question.fate = Fate::Answered(now, None);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Writing rows.
+impl Elections {
+    /// `is_last`: the node shuts down, so nothing more is waited for.
+    pub(super) fn write_what_is_over(&mut self, is_last: bool, pen: &mut Pen<'_>) {
+        if self.won.as_ref().is_some_and(|won| is_last || pen.now - won.at >= LATE_VOTES) {
+            self.write_victory(pen);
+        }
+        if is_last {
+            self.give_up(pen.now, "it shuts down");
+        }
+        if self.campaigns.first().is_some_and(|first| is_last || pen.now - first.began >= NO_WINNER) {
+            let ended: Vec<_> = self.campaigns.extract_if(.., |campaign| campaign.ended.is_some()).collect();
+            write_alone(self.node, &ended, pen);
+        }
+    }
+
+    fn write_victory(&mut self, pen: &mut Pen<'_>) {
+        let Some(Victory { root, title, start, at, event, before, campaigns }) = self.won.take() else {
+            return;
+        };
+        let node = self.node;
+        let why = match before {
+            Some((leader, _)) if leader == node => format!("{node} ceased to lead"),
+            Some((leader, _)) => format!("{node} hears no more from {leader}"),
+            None => format!("{node} has known no leader"),
+        };
+        pen.write(root, None, Service::Algorithm, &title, (start, at), |span| {
+            span.text(key::WHY, &why);
+            let mut asked = campaigns.iter().flat_map(|campaign| &campaign.asked);
+            if asked.any(|question| matches!(question.fate, Fate::Lost(_))) {
+                span.attributes(&[Attribute::new(key::LOST, true)]);
+            }
+            span.event(start, &why, &[]);
+            span.event(at, event, &[]);
+        });
+        if let Some((leader, Some(heard))) = before.filter(|(leader, _)| *leader != node) {
+            pen.row(
+                root,
+                Service::Peer(leader),
+                &format!("last heartbeat to {node}"),
+                (heard, heard),
+                |_| {},
+            );
+        }
+        write_campaigns(&campaigns, root, at, true, pen);
+    }
+}
+
+/// Writes campaigns that belong to no change of leader, such as those of a node that is cut off.
+fn write_alone(node: NodeId, campaigns: &[Campaign], pen: &mut Pen<'_>) {
+    let Some((first, last)) = campaigns.first().zip(campaigns.last()) else { return };
+    let (root, end) = (pen.new_trace(), last.ended.map_or(pen.now, |(at, _)| at));
+    pen.write(root, None, Service::Node, &format!("{node} hears no leader"), (first.began, end), |_| {});
+    write_campaigns(campaigns, root, end, false, pen);
+}
+
+/// Each election has a row. Campaigns that came to no election share one, with the answers of the last.
+fn write_campaigns(campaigns: &[Campaign], root: Context, until: u64, has_won: bool, pen: &mut Pen<'_>) {
+    let in_vain: Vec<_> = campaigns.iter().filter(|campaign| campaign.election.is_none()).collect();
+    if let Some((first, last)) = in_vain.first().zip(in_vain.last()) {
+        let end = last.end(until);
+        let row = pen.row(root, Service::Node, "no majority would vote for it", (first.began, end), |span| {
+            span.attributes(&[Attribute::new(key::TRIES, in_vain.len() as u64)]);
+            span.link(last.step);
+        });
+        last.write_questions(row, end, pen);
+    }
+    for campaign in campaigns {
+        let Some(election) = &campaign.election else { continue };
+        let is_won = has_won && campaign.ended.is_none();
+        let end = if is_won { until } else { campaign.end(until) };
+        let votes = campaign.votes(end).map_or(String::new(), |(yes, all)| format!(", {yes} of {all} votes"));
+        let name = format!("election: {}{votes}", if is_won { "won" } else { "lost" });
+        let row = pen.row(root, Service::Node, &name, (campaign.began, end), |span| {
+            span.text(key::ELECTION, election);
+            span.link(campaign.step);
+            campaign.ended.inspect(|(_, why)| span.error(why));
+        });
+        campaign.write_questions(row, end, pen);
+    }
+}
+
+impl Campaign {
+    /// A campaign that was not won lasts until its last answer, or until the node gave up.
+    fn end(&self, until: u64) -> u64 {
+        let given_up = self.ended.map_or(until, |(at, _)| at.min(until));
+        self.asked.iter().map(|question| question.end(given_up)).max().unwrap_or(self.began)
+    }
+
+    /// Counts the votes that came in time and the voters, the candidate among both. `None`: a voter told no verdict.
+    fn votes(&self, end: u64) -> Option<(usize, usize)> {
+        let (mut yes, mut all) = (1, 1);
+        for question in self.asked.iter().filter(|question| question.what == self.question) {
+            all += 1;
+            if let Fate::Answered(at, verdict) = &question.fate {
+                yes += usize::from(*at <= end && verdict.as_ref()?.yes == Some(true));
+            }
+        }
+        Some((yes, all))
+    }
+
+    fn write_questions(&self, row: Context, end: u64, pen: &mut Pen<'_>) {
+        let mut earliest = self.began;
+        for question in &self.asked {
+            let said = match &question.fate {
+                Fate::Open => "no answer".to_owned(),
+                Fate::Lost(_) => "not reached".to_owned(),
+                Fate::Answered(_, None) => "answered".to_owned(),
+                Fate::Answered(at, Some(verdict)) if *at > end && verdict.yes == Some(true) => {
+                    format!("{}, too late", verdict.text)
+                }
+                Fate::Answered(_, Some(verdict)) => verdict.text.replacen(": ", ", ", 1),
+            };
+            let name = format!("{}: {said} ({})", question.to, question.what);
+            let start = question.start.min(end).max(earliest);
+            earliest = start + MICROSECOND;
+            pen.row(row, Service::Peer(question.to), &name, (start, question.end(end)), |span| {
+                question.packet.inspect(|packet| span.link(*packet));
+                match question.fate {
+                    Fate::Open => span.error("the question or its answer was lost, or is late"),
+                    Fate::Lost(why) => {
+                        span.attributes(&[Attribute::new(key::LOST, true)]);
+                        span.error(&format!("dropped: {why}"));
+                    }
+                    Fate::Answered(..) => {}
+                }
+            });
+        }
+    }
+}
+
+impl Question {
+    fn end(&self, until: u64) -> u64 {
+        match self.fate {
+            Fate::Open => until,
+            Fate::Lost(_) => self.start.min(until),
+            Fate::Answered(at, _) => at.min(until),
+        }
+    }
+}
+
+impl Pen<'_> {
+    fn new_trace(&mut self) -> Context {
+        let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random());
+        Context { trace, span: self.ids.random(), is_sampled: true }
+    }
+
+    fn row(
+        &mut self,
+        above: Context,
+        service: Service,
+        name: &str,
+        times: (u64, u64),
+        rest: impl FnOnce(&mut Fields<'_>),
+    ) -> Context {
+        let row = Context { span: self.ids.random(), ..above };
+        self.write(row, Some(above.span), service, name, times, rest);
+        row
+    }
+
+    fn write(
+        &mut self,
+        context: Context,
+        parent: Option<u64>,
+        service: Service,
+        name: &str,
+        (start, end): (u64, u64),
+        rest: impl FnOnce(&mut Fields<'_>),
+    ) {
+        let head = Head {
+            service,
+            context,
+            tracestate: "",
+            parent,
+            name: &[name],
+            kind: Kind::Internal,
+            start,
+            end,
+        };
+        self.batch.add(&head, rest);
+    }
+}

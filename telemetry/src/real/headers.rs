@@ -1,0 +1,90 @@
+//! W3C's `tracestate` and `baggage`: which parts of a client's headers a node passes on.
+use std::sync::Arc;
+
+use opentelemetry::trace::TraceState;
+
+use super::Rules;
+
+/// W3C asks that a `tracestate` of this length is passed on whole, and that longer entries than the second figure are dropped first.
+const TRACESTATE: (usize, usize) = (512, 128);
+/// W3C asks that `baggage` with so many members and bytes is passed on whole.
+const BAGGAGE: (usize, usize) = (64, 8_192);
+
+/// The texts that travel with a [`Context`](super::Context). An empty one is absent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Headers {
+    /// Every span that follows from the packet has this.
+    pub tracestate: Arc<str>,
+    /// Baggage is passed on to peers and never exported, because it may hold secrets.
+    pub baggage: Arc<str>,
+    /// One teller writes this for the next, which does not pass it on.
+    pub note: Arc<str>,
+}
+
+impl Headers {
+    /// Keeps the parts of a client's headers that are valid and wanted.
+    pub(super) fn checked(&self, rules: &Rules) -> Headers {
+        let tracestate = if rules.takes_trace_context { tracestate(&self.tracestate) } else { String::new() };
+        let baggage = if rules.takes_baggage { baggage(&self.baggage) } else { String::new() };
+        Headers { tracestate: tracestate.into(), baggage: baggage.into(), note: Arc::default() }
+    }
+}
+
+/// One invalid entry makes the whole header invalid.
+fn tracestate(header: &str) -> String {
+    let header = header.parse::<TraceState>().unwrap_or_default().header();
+    let mut entries: Vec<&str> = header.split(',').collect();
+    while length(&entries) > TRACESTATE.0 {
+        let long = entries.iter().rposition(|entry| entry.len() > TRACESTATE.1);
+        entries.remove(long.unwrap_or(entries.len() - 1));
+    }
+    entries.join(",")
+}
+
+/// Valid members keep their bytes. The SDK's propagator decodes them and encodes them again, which turns `%25` into `%`.
+fn baggage(header: &str) -> String {
+    let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
+    let is_octet = |byte: u8| byte.is_ascii_graphic() && !b"\"\\".contains(&byte);
+    let is_valid = |member: &&str| {
+        member.split(';').enumerate().all(|(place, part)| {
+            // Only a property may lack a value.
+            let Some((key, value)) = part.split_once('=').or((place > 0).then_some((part, ""))) else {
+                return false;
+            };
+            !key.trim().is_empty() && key.trim().bytes().all(is_token) && value.trim().bytes().all(is_octet)
+        })
+    };
+    let mut members: Vec<&str> = header.split(',').map(str::trim).filter(is_valid).take(BAGGAGE.0).collect();
+    while length(&members) > BAGGAGE.1 {
+        members.pop();
+    }
+    members.join(",")
+}
+
+/// The length of a list with its commas.
+fn length(list: &[&str]) -> usize {
+    list.iter().map(|item| item.len() + 1).sum::<usize>().saturating_sub(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tracestate_is_dropped_if_invalid_and_cut_at_whole_entries() {
+        assert_eq!(tracestate("a=1 ,, b@c=2"), "a=1,b@c=2");
+        assert_eq!(tracestate("a=1,Capital=2"), "");
+        let entry = |key: &str, length| format!("{key}={}", "x".repeat(length));
+        let [a, long, b, c, d, e] = [("a", 120), ("l", 200), ("b", 120), ("c", 120), ("d", 120), ("e", 120)]
+            .map(|(key, length)| entry(key, length));
+        assert_eq!(tracestate(&format!("{a},{long},{b},{c},{d},{e}")), format!("{a},{b},{c},{d}"));
+    }
+
+    #[test]
+    fn baggage_keeps_its_valid_members_within_the_limits() {
+        assert_eq!(baggage("a=100%25;p;q=1 , no value, b = ,c=\"d\",=e"), "a=100%25;p;q=1,b =");
+        assert_eq!(baggage(&["k=v"; 70].join(",")), ["k=v"; 64].join(","));
+        let full = format!("a={}", "x".repeat(8_190));
+        assert_eq!(baggage(&format!("{full},b=1")), full);
+    }
+}

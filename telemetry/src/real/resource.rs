@@ -1,0 +1,68 @@
+//! The resource attributes of a real node: its own, and those that OpenTelemetry's variables give.
+use std::collections::BTreeMap;
+
+use super::{encode::Service, variables::Variables};
+use crate::{
+    attribute::key,
+    live::unescaped,
+    resource::{SCOPE, VERSION},
+};
+
+/// Says whose spans and metrics these are.
+#[derive(Clone, Debug)]
+pub struct Resource {
+    pub algorithm: String,
+    pub cluster: String,
+    /// The node's name: `n1`.
+    pub node: String,
+    /// Jaeger takes the spans of one host to have one clock, and otherwise warns of each step that begins after its message has left.
+    pub host: String,
+}
+
+pub(super) struct Resources {
+    own: Resource,
+    attributes: BTreeMap<String, String>,
+}
+
+impl Resources {
+    pub(super) fn new(own: &Resource, variables: &mut Variables<'_>) -> Resources {
+        let usual = [
+            (key::NAMESPACE, &*own.cluster),
+            ("service.instance.id", &own.node),
+            (key::ALGORITHM, &own.algorithm),
+            (key::HOST, &own.host),
+            (key::ADDRESS, &own.host),
+            ("telemetry.sdk.name", SCOPE),
+            ("telemetry.sdk.language", "rust"),
+            ("telemetry.sdk.version", VERSION),
+        ];
+        let mut attributes = BTreeMap::from(usual.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let otherwise = "no list of key=value in which % begins two hexadecimal digits";
+        attributes.extend(variables.parsed("OTEL_RESOURCE_ATTRIBUTES", otherwise, pairs).unwrap_or_default());
+        attributes.extend(variables.text("OTEL_SERVICE_NAME").map(|name| (key::SERVICE.to_owned(), name)));
+        Resources { own: own.clone(), attributes }
+    }
+
+    /// A `service.name` that the environment gives is that of all services.
+    pub(super) fn of(&self, service: Service) -> Vec<(String, String)> {
+        let Resource { algorithm, node, .. } = &self.own;
+        let mut attributes = self.attributes.clone();
+        attributes.entry(key::SERVICE.to_owned()).or_insert_with(|| match service {
+            Service::Node => format!("{algorithm}-{node}"),
+            Service::Peer(peer) => format!("{algorithm}-{peer}"),
+            Service::Algorithm => algorithm.clone(),
+            Service::Clients => "clients".to_owned(),
+        });
+        attributes.into_iter().collect()
+    }
+}
+
+/// One invalid pair makes the whole list invalid, as the specification asks.
+fn pairs(list: &str) -> Option<Vec<(String, String)>> {
+    let decoded = |text: &str| String::from_utf8(unescaped(text.trim())?).ok();
+    let pair = |pair: &str| {
+        let (key, value) = pair.split_once('=')?;
+        Some((decoded(key).filter(|key| !key.is_empty())?, decoded(value)?))
+    };
+    list.split(',').filter(|pair| !pair.trim().is_empty()).map(pair).collect()
+}

@@ -1,0 +1,58 @@
+//! The ids of a real node's spans, from which any node can tell the root of a trace.
+//!
+//! A `traceparent` names only the packet's span. If every packet were a child of the step that sent it, a trace would grow two levels
+//! deeper with each hop, and a viewer would have no room for its names. So the id of a packet contains that of its root:
+//!
+//! ```text
+//!   root     30 random bits | 8 check bits | 26 zeros
+//!   packet   the same 38 bits              | 7 bits of the sender | 19 bits of a counter
+//! ```
+//!
+//! The check bits tell these ids from others, such as those of an earlier release, in 255 of 256 cases.
+use synod_protocol::NodeId;
+
+use super::Context;
+use crate::ids::mix;
+
+const COUNTER_BITS: u32 = 19;
+const PACKET_BITS: u32 = 7 + COUNTER_BITS;
+const CHECK: u64 = 0xff << PACKET_BITS;
+
+pub(super) struct SpanIds {
+    node: u64,
+    state: u64,
+    packets: u64,
+}
+
+impl SpanIds {
+    pub(super) fn new(node: NodeId, seed: u64) -> SpanIds {
+        SpanIds { node: u64::from(node.0 % 127 + 1), state: seed, packets: seed }
+    }
+
+    pub(super) fn random(&mut self) -> u64 {
+        self.state = self.state.wrapping_add(1);
+        mix(self.state).max(1)
+    }
+
+    pub(super) fn root(&mut self, trace: u128) -> u64 {
+        checked(trace, self.random() | 1 << 63)
+    }
+
+    /// `None`: the root is not known, and the id says so.
+    pub(super) fn packet(&mut self, trace: u128, root: Option<u64>) -> u64 {
+        self.packets = self.packets.wrapping_add(1);
+        let root = root.unwrap_or_else(|| self.root(trace) ^ CHECK);
+        root | self.node << COUNTER_BITS | self.packets & ((1 << COUNTER_BITS) - 1)
+    }
+}
+
+/// Returns the root below which a packet stands, if its id names one.
+pub(super) fn root_of(packet: Context) -> Option<u64> {
+    Some(checked(packet.trace, packet.span)).filter(|root| root >> PACKET_BITS == packet.span >> PACKET_BITS)
+}
+
+/// Makes the id of a root from the first 30 bits.
+fn checked(trace: u128, bits: u64) -> u64 {
+    let random = bits >> (PACKET_BITS + 8) << (PACKET_BITS + 8);
+    random | mix(random ^ trace as u64) & CHECK
+}
