@@ -32,11 +32,18 @@ use crate::{
     verbs::interruptible,
 };
 
+mod links;
+use links::{Change, Links};
+
 const EXAMPLES: &str = "\
 Examples:
   synod cluster raft --nodes 5                        then, in another terminal: synod kv put colour blue
   synod cluster raft --otlp http://127.0.0.1:4317     every message in Jaeger: docs/jaeger.md
   synod cluster raft --record run                     run/trace.jsonl after Ctrl-C, for films and `synod conform`
+  synod cluster raft --nodes 5 --cuttable             then, in another terminal:
+  synod cluster cut 1,2                               n1 and n2 are partitioned from the others
+  synod cluster cut 3 4 --one-way                     n4 hears nothing from n3, and n3 still hears n4
+  synod cluster heal                                  all links work again
 
 Kill a node by its pid, with `kill -9`, and watch the others. It is started again after some seconds.
 The folder keeps the config, each node's data, and each node's log. A second start goes on from it;
@@ -48,10 +55,18 @@ const METRICS: u16 = 100;
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
+#[command(
+    args_conflicts_with_subcommands = true,
+    subcommand_negates_reqs = true,
+    disable_help_subcommand = true
+)]
 pub(crate) struct ClusterArgs {
+    #[command(subcommand)]
+    change: Option<Change>,
+
     /// Which algorithm
-    #[arg(value_parser = args::algorithm())]
-    algorithm: &'static Entry,
+    #[arg(value_parser = args::algorithm(), required = true)]
+    algorithm: Option<&'static Entry>,
 
     #[command(flatten)]
     shape: Shape,
@@ -67,6 +82,10 @@ pub(crate) struct ClusterArgs {
     #[command(flatten)]
     watching: Watching,
 
+    /// Put a proxy on each link between two nodes, so that `synod cluster cut` can cut it
+    #[arg(long)]
+    cuttable: bool,
+
     /// A node that has ended is started again after this time
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
     restart_after: Duration,
@@ -81,8 +100,12 @@ pub(crate) struct ClusterArgs {
 }
 
 pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
-    let config = prepare(args)?;
-    let mut launch = folder::launch(args.algorithm, &args.dir, &args.watching)?;
+    let Some(entry) = args.algorithm else {
+        return args.change.as_ref().map_or(Ok(Exit::Usage), links::ask);
+    };
+    let config = prepare(entry, args)?;
+    let mut launch = folder::launch(entry, &args.dir, &args.watching)?;
+    let mut links = args.cuttable.then(|| Links::start(&args.dir, &mut launch)).transpose()?;
     if let Some(id) = args.replace_disk_of.map(NodeId) {
         config
             .member(id)
@@ -91,7 +114,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     }
     let interrupted = interruptible("cluster");
     let (mut local, client) = (Local::start(launch, &config)?, Client::new(&config)?);
-    introduce(args, &config);
+    introduce(entry, args, &config);
     let mut board = Board::new(&config);
     let mut down_since: Vec<(NodeId, Instant)> = Vec::new();
     while !interrupted.load(Relaxed) && args.lasts.is_none_or(|lasts| board.began.elapsed() < lasts) {
@@ -105,6 +128,9 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
             local.restart(id)?;
             board.tell(format!("{id} is started again, as pid {}", local.pid(id).unwrap_or_default()));
         }
+        while let Some(news) = links.as_mut().and_then(Links::take_change) {
+            board.tell(news);
+        }
         board.show(&config, &local, client.statuses());
         thread::sleep(Duration::from_millis(200));
     }
@@ -114,7 +140,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
 }
 
 /// Takes the config that the folder has, unless an option changes it.
-fn prepare(ClusterArgs { algorithm: entry, shape, dir, port, .. }: &ClusterArgs) -> Result<Config, Failure> {
+fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) -> Result<Config, Failure> {
     let path = dir.join(CONFIG);
     let old = path.exists().then(|| Config::read(&path)).transpose().map_err(Failure::usage)?;
     let nodes = old.as_ref().map_or(shape.count(entry), |old| old.nodes.len() as u32);
@@ -150,19 +176,25 @@ fn new_config(entry: &Entry, shape: &Shape, nodes: u32, port: u16) -> Config {
     config
 }
 
-fn introduce(args: &ClusterArgs, config: &Config) {
-    let (name, folder) = (args.algorithm.name(), args.dir.display().to_string());
+fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
+    let (name, folder) = (entry.name(), args.dir.display().to_string());
     let option = if folder == FOLDER { String::new() } else { format!(" --config {}", word(&folder)) };
     // Only a store takes this request.
-    let call = match (args.algorithm.real.typed)("x=1").is_ok_and(|json| json.starts_with("{\"put\"")) {
+    let call = match (entry.real.typed)("x=1").is_ok_and(|json| json.starts_with("{\"put\"")) {
         true => "kv put colour blue".to_owned(),
-        false => format!("call {}", word(&(args.algorithm.real.request)(0, synod_protocol::ClientId(1), 1))),
+        false => format!("call {}", word(&(entry.real.request)(0, synod_protocol::ClientId(1), 1))),
     };
     println!("{BOLD}{name}: {} real nodes{BOLD:#}, with their data and logs in {folder}", config.nodes.len());
     println!(
         "{DIM}In another terminal: `{} {call}{option}`, or `kill -9` a pid. Ctrl-C stops all.{DIM:#}",
         program()
     );
+    if args.cuttable {
+        let (program, option) = (program(), option.replacen("--config", "--dir", 1));
+        println!(
+            "{DIM}`{program} cluster cut 1{option}` cuts n1 off, and `{program} cluster heal{option}` heals all links.{DIM:#}"
+        );
+    }
     if args.watching.otlp.is_some() {
         println!(
             "{DIM}In Jaeger, the service `{name}` has the changes of leader, and `clients` the calls.{DIM:#}"

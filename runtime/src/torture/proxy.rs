@@ -1,5 +1,11 @@
 //! A TCP proxy on each link from one node to another. Clients reach every node directly, also one that is cut off.
-use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+    sync::Arc,
+    thread,
+    time::Duration,
+};
 
 use synod_protocol::NodeId;
 use tokio::{
@@ -18,6 +24,8 @@ pub(super) struct State {
     pub(super) delay: Duration,
     /// The connections are closed whenever this changes, and lose what is on its way.
     pub(super) resets: u64,
+    /// All connections are closed, and new ones at once, so the sender knows that its messages are lost.
+    pub(super) is_closed: bool,
 }
 
 /// The ports of the proxies, before anything is forwarded.
@@ -47,6 +55,29 @@ impl Proxies {
         Ok(Proxies(proxies))
     }
 
+    /// Forwards on a thread of its own, until the result is dropped. The result takes the set of all links that are to be cut, each as
+    /// its sender and its receiver. Messages on a cut link are lost.
+    ///
+    /// # Errors
+    /// The thread cannot start.
+    pub fn forward(self) -> Result<impl Fn(&BTreeSet<(NodeId, NodeId)>), Error> {
+        let runtime = crate::runtime()?;
+        let switches = runtime.block_on(async { self.start() });
+        let watched = switches.values().next().map(watch::Sender::subscribe);
+        let until_dropped = async {
+            let Some(mut state) = watched else { return };
+            while state.changed().await.is_ok() {}
+        };
+        let spawned =
+            thread::Builder::new().name("proxies".into()).spawn(move || runtime.block_on(until_dropped));
+        spawned.map_err(|error| Error::Machine(format!("the proxies cannot start: {error}")))?;
+        Ok(move |cut: &BTreeSet<(NodeId, NodeId)>| {
+            for (link, switch) in &switches {
+                switch.send_modify(|state| state.is_closed = cut.contains(link));
+            }
+        })
+    }
+
     /// Forwards from now on, and returns the switch of each link.
     pub(super) fn start(self) -> BTreeMap<(NodeId, NodeId), watch::Sender<State>> {
         let start = |(link, listener, target): (_, _, String)| {
@@ -65,7 +96,9 @@ async fn accept(
 ) -> io::Result<()> {
     let listener = TcpListener::from_std(listener)?;
     loop {
-        if let Ok((near, _)) = listener.accept().await {
+        if let Ok((near, _)) = listener.accept().await
+            && !state.borrow().is_closed
+        {
             tokio::spawn(forward(near, target.clone(), state.clone()));
         }
     }
@@ -80,7 +113,7 @@ async fn forward(near: TcpStream, target: Arc<str>, mut state: watch::Receiver<S
     tokio::select! {
         () = pump(from_near, to_far, there) => {}
         () = pump(from_far, to_near, back) => {}
-        _ = state.wait_for(|state| state.resets != resets) => {}
+        _ = state.wait_for(|state| state.resets != resets || state.is_closed) => {}
     }
     Ok(())
 }

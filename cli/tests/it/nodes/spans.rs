@@ -1,0 +1,325 @@
+//! The spans and metrics that real nodes send to a collector, and links that are cut by hand.
+use std::{
+    fs,
+    io::{Read, Write},
+    net::TcpStream,
+    path::PathBuf,
+    process::{Child, Command, Stdio},
+    sync::{Arc, Mutex},
+    thread,
+    time::Duration,
+};
+
+use serde_json::Value as Json;
+
+use super::Cluster;
+use crate::{folder, stderr, stdout, synod};
+
+/// Takes OTLP as JSON, and keeps the requests.
+struct Collector {
+    server: Arc<tiny_http::Server>,
+    requests: Arc<Mutex<Vec<Json>>>,
+}
+
+#[derive(Clone, Debug)]
+struct Span {
+    service: String,
+    name: String,
+    trace: String,
+    id: String,
+    parent: String,
+    tracestate: String,
+    kind: u64,
+    start: u64,
+    end: u64,
+}
+
+fn list(json: &Json) -> &[Json] {
+    json.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn text(json: &Json) -> String {
+    json.as_str().unwrap_or_default().to_owned()
+}
+
+fn attribute(group: &Json, key: &str) -> String {
+    let found = list(&group["resource"]["attributes"]).iter().find(|it| it["key"] == key);
+    found.map(|it| text(&it["value"]["stringValue"])).unwrap_or_default()
+}
+
+/// Waits a minute at most.
+fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T {
+    for _ in 0..1_200 {
+        match get() {
+            Some(found) => return found,
+            None => thread::sleep(Duration::from_millis(50)),
+        }
+    }
+    panic!("not seen: {what}");
+}
+
+impl Collector {
+    fn start() -> Collector {
+        let server = Arc::new(tiny_http::Server::http("127.0.0.1:0").expect("there is a port"));
+        let collector = Collector { server: server.clone(), requests: Arc::default() };
+        let requests = collector.requests.clone();
+        thread::spawn(move || {
+            for mut request in server.incoming_requests() {
+                // A node that is killed may leave half a request.
+                let body = serde_json::from_reader::<_, Json>(std::io::BufReader::new(request.as_reader()));
+                requests.lock().expect("no holder panics").extend(body);
+                let _ = request.respond(tiny_http::Response::empty(200));
+            }
+        });
+        collector
+    }
+
+    fn option(&self) -> String {
+        format!("--otlp=http://{}/v1/traces", self.server.server_addr())
+    }
+
+    fn groups(&self, signal: &str) -> Vec<Json> {
+        self.requests
+            .lock()
+            .expect("no holder panics")
+            .iter()
+            .flat_map(|it| list(&it[signal]))
+            .cloned()
+            .collect()
+    }
+
+    fn spans(&self) -> Vec<Span> {
+        let mut spans = Vec::new();
+        for group in self.groups("resourceSpans") {
+            spans.extend(list(&group["scopeSpans"][0]["spans"]).iter().map(|span| Span {
+                service: attribute(&group, "service.name"),
+                name: text(&span["name"]),
+                trace: text(&span["traceId"]),
+                id: text(&span["spanId"]),
+                parent: text(&span["parentSpanId"]),
+                tracestate: text(&span["traceState"]),
+                kind: span["kind"].as_u64().expect("a kind"),
+                start: text(&span["startTimeUnixNano"]).parse().expect("a time"),
+                end: text(&span["endTimeUnixNano"]).parse().expect("a time"),
+            }));
+        }
+        spans
+    }
+
+    /// Waits for a span with this beginning of its name, and returns the spans of its trace.
+    fn trace_with(&self, name: &str, is_wanted: impl Fn(&Span) -> bool) -> Vec<Span> {
+        eventually(name, || {
+            let spans = self.spans();
+            let trace =
+                spans.iter().find(|span| span.name.starts_with(name) && is_wanted(span))?.trace.clone();
+            Some(spans.into_iter().filter(|span| span.trace == trace).collect())
+        })
+    }
+}
+
+impl Drop for Collector {
+    fn drop(&mut self) {
+        self.server.unblock();
+    }
+}
+
+/// The span and those above it.
+fn path<'a>(spans: &'a [Span], span: &'a Span) -> Vec<&'a Span> {
+    std::iter::successors(Some(span), |span| spans.iter().find(|it| it.id == span.parent)).collect()
+}
+
+/// The highest term that has a leader, and that leader.
+fn leader(folder: &PathBuf) -> Option<(u64, u64)> {
+    let status: Json = serde_json::from_slice(&synod(folder, "admin status --json").stdout).ok()?;
+    let leaders = list(&status["nodes"]).iter().filter(|node| node["leads"] == true);
+    leaders.filter_map(|node| node["term"].as_u64().zip(node["id"].as_u64())).max()
+}
+
+/// Puts at the leader, with these headers. `synod kv` sends none, so this speaks HTTP/2 itself.
+fn put(cluster: &Cluster, headers: &[(&str, &str)]) {
+    let frame = |kind: u8, flags: u8, stream: u8, content: &[u8]| {
+        [&(content.len() as u32).to_be_bytes()[1..], &[kind, flags, 0, 0, 0, stream], content].concat()
+    };
+    let usual = [
+        (":method", "POST"),
+        (":scheme", "http"),
+        (":path", "/synod.v1.Kv/Put"),
+        ("content-type", "application/grpc"),
+    ];
+    let literal = |(name, value): &(&str, &str)| {
+        [&[0, name.len() as u8], name.as_bytes(), &[value.len() as u8], value.as_bytes()].concat()
+    };
+    let head: Vec<u8> = usual.iter().chain(headers).flat_map(literal).collect();
+    let (settings, head, body) = (
+        frame(4, 0, 0, &[]),
+        frame(1, 4, 1, &head),
+        frame(0, 1, 1, b"\0\0\0\0\x0d\x0a\x01k\x12\x08a-secret"),
+    );
+    let request = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &settings, &head, &body].concat();
+    eventually("a put", || {
+        let mut socket =
+            TcpStream::connect(("127.0.0.1", cluster.port + leader(&cluster.folder)?.1 as u16 - 1)).ok()?;
+        socket
+            .set_read_timeout(Some(Duration::from_secs(20)))
+            .and_then(|()| socket.write_all(&request))
+            .ok()?;
+        // A call that is done gets DATA, and one that fails gets only HEADERS that end the stream.
+        let mut head = [0; 9];
+        for _ in 0..20 {
+            socket.read_exact(&mut head).ok()?;
+            socket.read_exact(&mut vec![0; usize::from(u16::from_be_bytes([head[1], head[2]]))]).ok()?;
+            match (head[3], head[4] & 1) {
+                (0, _) => return Some(()),
+                (1, 1) => break,
+                _ => {}
+            }
+        }
+        None
+    });
+}
+
+fn traceparent(digit: &str, flags: &str) -> String {
+    format!("00-{}-00000000000000aa-{flags}", digit.repeat(32))
+}
+
+const JSON: &str = "export OTEL_EXPORTER_OTLP_PROTOCOL=http/json";
+
+#[test]
+fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_every_node() {
+    let (collector, cluster) = (Collector::start(), Cluster::new("spans-call", 2));
+    // On a busy machine a sync takes longer than the usual election timeout.
+    let mut config =
+        fs::OpenOptions::new().append(true).open(cluster.folder.join("cluster.toml")).expect("it is there");
+    writeln!(config, "[settings]\nelection_timeout = \"1s..2s\"").expect("it is written");
+    let variables = format!("{JSON} OTEL_TRACES_SAMPLER=ParentBased_Always_Off");
+    let nodes =
+        [1, 2].map(|id| cluster.start_after(&variables, &format!("--id {id} {}", collector.option())));
+    put(&cluster, &[("traceparent", &traceparent("A", "01"))]);
+    put(&cluster, &[("traceparent", &traceparent("2", "00"))]);
+    let sampled = traceparent("1", "01");
+    put(
+        &cluster,
+        &[("traceparent", &sampled), ("tracestate", "a=1"), ("tracestate", "b=2"), ("baggage", "k=a-secret")],
+    );
+    collector.trace_with("yes (append)", |_| true);
+    nodes.into_iter().for_each(super::Running::shut_down);
+
+    let spans = collector.spans();
+    assert!(
+        spans.iter().all(|span| span.trace == "1".repeat(32) && span.tracestate == "a=1,b=2"),
+        "{spans:#?}"
+    );
+    assert!(!format!("{:?}", collector.requests).contains("a-secret"));
+    for name in ["yes (append)", "AppendEntriesReply handle"] {
+        let step = spans.iter().find(|span| span.name == name).unwrap_or_else(|| panic!("{spans:#?}"));
+        let [step, packet, call] = path(&spans, step)[..] else {
+            panic!("{name} is not on the third level: {spans:#?}")
+        };
+        assert!(
+            packet.name.ends_with(&step.service.replace("raft-", " to ")) && packet.service != step.service
+        );
+        assert_eq!((&*call.name, &*call.parent), ("put", "00000000000000aa"));
+        assert_eq!([call.kind, packet.kind, step.kind], [2, 4, 5], "SERVER, PRODUCER, CONSUMER");
+    }
+}
+
+#[test]
+fn variables_name_the_resource_and_choose_the_sampler_and_metrics_have_units() {
+    let (collector, cluster) = (Collector::start(), Cluster::new("spans-variables", 1));
+    let variables = format!(
+        "{JSON} OTEL_RESOURCE_ATTRIBUTES=service.name=shop,team=a%20b OTEL_SERVICE_NAME= OTEL_TRACES_SAMPLER=traceidratio \
+         OTEL_TRACES_SAMPLER_ARG=0.5 OTEL_METRIC_EXPORT_INTERVAL=100"
+    );
+    let node = cluster.start_after(&variables, &format!("--id 1 {}", collector.option()));
+    // This sampler looks at the id of a trace, and not at the flag of its parent.
+    put(&cluster, &[("traceparent", &traceparent("e", "01"))]);
+    put(&cluster, &[("traceparent", &traceparent("1", "00"))]);
+    let group = eventually("metrics", || collector.groups("resourceMetrics").pop());
+    let (mut socket, mut page) =
+        (TcpStream::connect(("127.0.0.1", cluster.port + 1)).expect("it listens"), String::new());
+    socket
+        .write_all(b"GET /metrics HTTP/1.0\r\n\r\n")
+        .and_then(|()| socket.read_to_string(&mut page))
+        .expect("it answers");
+    assert!(page.contains("\nsynod_spans_dropped_total "), "{page}");
+    collector.trace_with("put", |span| span.trace == "1".repeat(32));
+    node.shut_down();
+
+    assert!(collector.spans().iter().all(|span| span.service == "shop" && span.trace != "e".repeat(32)));
+    assert_eq!(["service.name", "team"].map(|key| attribute(&group, key)), ["shop", "a b"]);
+    let metrics = list(&group["scopeMetrics"][0]["metrics"]);
+    let named = |name: &str| metrics.iter().filter(|it| it["name"] == name).collect::<Vec<_>>();
+    for (name, unit) in [("synod.sync", "s"), ("synod.log", "By"), ("synod.spans.dropped", "{span}")] {
+        assert!(matches!(named(name)[..], [one] if one["unit"] == unit), "{name} in {metrics:#?}");
+    }
+    assert!(matches!(named("synod.queue.length")[..], [one] if list(&one["gauge"]["dataPoints"]).len() >= 4));
+}
+
+/// `synod cluster`, which is shut down when this is dropped.
+struct Cuttable(Child, PathBuf);
+
+impl Cuttable {
+    fn says(&self, line: &str) -> String {
+        let output = synod(&self.1, line);
+        format!("[{}] {}{}", output.status.code().unwrap_or(-1), stdout(&output), stderr(&output))
+    }
+}
+
+impl Drop for Cuttable {
+    fn drop(&mut self) {
+        let _ = Command::new("sh").args(["-c", &format!("kill {}", self.0.id())]).status();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_its_last_heartbeat() {
+    let (collector, folder) = (Collector::start(), folder("spans-cut"));
+    let port = format!("--port={}", synod_runtime::free_ports(103).expect("there are ports"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+    command.args("cluster raft --nodes=3 --cuttable --for=5m --otlp-detail=messages".split(' '));
+    command.args(["--set=node.election_timeout=600ms..1200ms", &port, &collector.option()]);
+    command.env("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json").current_dir(&folder).stdout(Stdio::null());
+    let cluster = Cuttable(command.spawn().expect("synod starts"), folder.clone());
+    eventually("a put", || cluster.says("kv put a b").starts_with("[0]").then_some(()));
+    let (term, old) = eventually("a leader", || leader(&folder));
+    let others: Vec<_> = (1..=3).filter(|id| *id != old).collect();
+
+    let cut = cluster.says(&format!("cluster cut {old} --one-way"));
+    assert_eq!(cut, format!("[0] cut: n{old} → n{}, n{old} → n{}\n", others[0], others[1]));
+    let (term, new) = eventually("a new leader", || leader(&folder).filter(|(later, _)| *later > term));
+    let spans = collector
+        .trace_with(&format!("term {term:02}: n{new} leads after n{old}"), |it| it.service == "raft");
+    let row = |service: u64, name: &str| {
+        let found = spans.iter().find(|it| it.service == format!("raft-n{service}") && it.name == name);
+        found.unwrap_or_else(|| panic!("n{service} has no {name:?} in {spans:#?}"))
+    };
+    let (heartbeat, election) =
+        (row(old, &format!("last heartbeat to n{new}")), row(new, "election: won, 2 of 3 votes"));
+    let root = path(&spans, heartbeat)[1];
+    assert!(
+        root.start == heartbeat.start
+            && election.start - root.start >= 600_000_000
+            && election.end == root.end
+    );
+    let voter = 6 - old - new;
+    assert_eq!(row(voter, &format!("n{voter}: yes (vote)")).parent, election.id);
+    // The old leader has heard the question, and its answer is lost.
+    row(old, &format!("n{old}: no answer (vote)"));
+    assert!(spans.iter().all(|span| path(&spans, span).len() <= 3), "{spans:#?}");
+
+    assert_eq!(cluster.says("cluster heal"), "[0] no link is cut\n");
+    assert_eq!(cluster.says(&format!("cluster cut {voter}")).matches('↔').count(), 2);
+    // No put can be acknowledged now unless the links of the old leader are healed.
+    eventually("a put", || cluster.says("kv put a c").starts_with("[0]").then_some(()));
+    assert!(cluster.says("cluster cut 4").starts_with("[2] error: the cluster has no n4"));
+    assert!(cluster.says("cluster cut 1,2,3").contains("leave a node for the other side"));
+    drop(cluster);
+    let output = synod(&folder, "cluster heal");
+    assert!(output.status.code() == Some(10) && stderr(&output).contains("--cuttable"), "{output:?}");
+    assert!(
+        !fs::read_to_string(folder.join("synod-cluster/cluster.toml"))
+            .expect("it is there")
+            .contains("routes")
+    );
+}
