@@ -1,4 +1,4 @@
-"""Jaeger's page in a real Chromium: how it shows the file that each run writes, without any backend."""
+"""Jaeger's page in a real Chromium: how it shows the file that each run writes, and an election of real nodes."""
 
 import base64
 import re
@@ -9,7 +9,7 @@ from typing import Any
 from film_e2e.browser import Browser
 
 from .server import Missing
-from .traces import require
+from .traces import Trace, require
 
 # A small laptop, on which the column with the names of rows is narrow.
 WIDTH, HEIGHT = 1366, 900
@@ -25,6 +25,10 @@ CUT_OFF = r"""[...document.querySelectorAll('.endpoint-name')].filter(name => {
     reason.setEnd(text, text.length - (text.data.match(/ \([^()]*\)$/)?.[0].length ?? 0));
     return reason.getBoundingClientRect().right > name.closest('.span-name').getBoundingClientRect().right;
 }).map(name => name.textContent)"""
+
+ENDS_TOO_LATE = """[...document.querySelectorAll('.endpoint-name')]
+    .filter(name => name.getBoundingClientRect().right > name.closest('.span-name').getBoundingClientRect().right)
+    .map(name => name.textContent)"""
 
 
 def elections_first(browser: Browser, url: str, file: Path, pictures: Path | None) -> str:
@@ -56,6 +60,18 @@ def elections_first(browser: Browser, url: str, file: Path, pictures: Path | Non
     if pictures:
         take(browser, pictures / "jaeger-election.png", "document.querySelector('.TracePageHeader')", 640)
     return f"{len(changes)} changes of leader stand first, with every reason"
+
+
+def names_fit(browser: Browser, url: str, trace: Trace, pictures: Path | None) -> None:
+    """The page shows every row of this trace with its whole name."""
+    browser.call("Emulation.setDeviceMetricsOverride", width=WIDTH, height=HEIGHT, deviceScaleFactor=1, mobile=False)
+    browser.call("Page.navigate", url=f"{url}/trace/{trace.root.trace}")
+    if not wait_for(browser, f"document.querySelectorAll('.endpoint-name').length >= {min(len(trace.spans), 20)}", 60):
+        raise Missing(f"{url} shows no rows; name a Jaeger with its page in JAEGER_URL")
+    cut_off = browser.ask(ENDS_TOO_LATE)
+    require(not cut_off, f"the page cuts off names: {cut_off}")
+    if pictures:
+        take(browser, pictures / "jaeger-real-election.png", "document.querySelector('.TracePageHeader')", 640)
 
 
 def wait_for(browser: Browser, expression: str, seconds: float = 300) -> Any:
