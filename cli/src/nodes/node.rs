@@ -87,6 +87,9 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     };
     let export = watching.otlp.map(start).transpose().map_err(Failure::usage)?;
     export.iter().flat_map(|export| &export.warnings).for_each(|warning| synod_runtime::warn(warning));
+    if let Some(export) = export.clone() {
+        synod_runtime::metrics::count_dropped_spans(move || export.dropped());
+    }
     let spans = export.as_ref().and_then(|export| {
         let detail = if watching.otlp_detail == "all" { Detail::Everything } else { Detail::Messages };
         Some(real::Settings {

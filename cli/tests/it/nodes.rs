@@ -1,6 +1,5 @@
 //! Raft in real processes, from outside.
 use std::{
-    collections::BTreeMap,
     fs,
     io::{BufRead, BufReader, Lines, Read, Write},
     net::{TcpListener, TcpStream},
@@ -8,7 +7,6 @@ use std::{
     process::{Child, ChildStderr, Command, Stdio},
 };
 
-use serde_json::Value as Json;
 use synod_lab::raft::FullNode;
 use synod_protocol::{Durable, Effect, Effects, Node, Nodes, Observer, Place, What, contract::Checker};
 use synod_telemetry::trace_file::Reader;
@@ -16,6 +14,7 @@ use synod_telemetry::trace_file::Reader;
 use crate::{folder, stderr, stdout, synod};
 
 mod operator;
+mod spans;
 
 /// A folder with a `cluster.toml`.
 struct Cluster {
@@ -210,53 +209,6 @@ fn the_dashboard_shows_metrics_that_a_node_has() {
         .filter(|word| word.starts_with("synod_"))
         .collect();
     assert!(shown.len() > 5 && shown.iter().all(|name| page.contains(&format!("\n{name}"))), "{shown:?}");
-}
-
-#[test]
-fn spans_have_their_parents_in_other_processes_and_no_values() {
-    let collector = tiny_http::Server::http("127.0.0.1:0").expect("there is a port");
-    let options = format!("--otlp http://{}/v1/traces", collector.server_addr());
-    let cluster = Cluster::new("nodes-spans", 2);
-    let _nodes = [1, 2].map(|id| {
-        cluster.start_after("export OTEL_EXPORTER_OTLP_PROTOCOL=http/json", &format!("--id {id} {options}"))
-    });
-    cluster.prints("kv put colour a-secret");
-
-    // For each span by its id: its service, its name, and its parent.
-    let (mut spans, mut has_metrics) = (BTreeMap::<String, [String; 3]>::new(), false);
-    let list = |json: &Json| json.as_array().cloned().unwrap_or_default();
-    let text = |json: &Json| json.as_str().unwrap_or_default().to_owned();
-    for mut request in collector.incoming_requests().take(1_000) {
-        let mut body = String::new();
-        request.as_reader().read_to_string(&mut body).expect("it is JSON");
-        assert!(!body.contains("a-secret"));
-        has_metrics |= request.url() == "/v1/metrics" && body.contains("synod_sync_seconds");
-        request.respond(tiny_http::Response::empty(200)).expect("the node waits for it");
-        for resource in list(&serde_json::from_str::<Json>(&body).expect("it is JSON")["resourceSpans"]) {
-            let name =
-                list(&resource["resource"]["attributes"]).into_iter().find(|it| it["key"] == "service.name");
-            let service = text(&name.expect("it has one")["value"]["stringValue"]);
-            for span in list(&resource["scopeSpans"][0]["spans"]) {
-                spans.insert(
-                    text(&span["spanId"]),
-                    [service.clone(), text(&span["name"]), text(&span["parentSpanId"])],
-                );
-            }
-        }
-        let crosses = |name: &str, by: &str, root: &str| {
-            spans.values().filter(|[_, it, _]| it == name).any(|span| {
-                let path: Vec<_> = std::iter::successors(Some(span), |[.., parent]| spans.get(parent)).collect();
-                matches!(path[..], [own, sent, .., top] if sent[1] == by && sent[0] != own[0] && top[0] == root)
-            })
-        };
-        if has_metrics
-            && crosses("yes (vote)", "RequestVote", "raft")
-            && crosses("yes (append)", "AppendEntries", "clients")
-        {
-            return;
-        }
-    }
-    panic!("{has_metrics}, {spans:#?}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! This is all of a real node that is compiled for each algorithm. Sockets, threads and files are in `synod-runtime`, which sees
 //! only a [`Machine`], and so is compiled once.
 mod machine;
-pub use machine::{Boot, Context, Encode, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
+pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
 
 mod driver;
 pub use driver::Setup;

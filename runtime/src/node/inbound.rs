@@ -136,7 +136,7 @@ async fn read(
             return Err(Status::permission_denied(why));
         }
         let Ok(room) = bytes.clone().acquire_many_owned(payload.len() as u32).await else { break };
-        let (life, context) = (life(hello.disk, hello.boots), Context::parse(&traceparent));
+        let (life, context) = (life(hello.disk, hello.boots), Context::from_envelope(&traceparent));
         let parcel = Parcel { life, sequence, kind: kind.into(), context, payload };
         if to_node.send(Arrival { stream: stream.clone(), parcel, room }).await.is_err() {
             break;

@@ -179,7 +179,7 @@ impl Peers {
         if link.bytes.load(Relaxed) > QUEUE.1 {
             return Err(Loss::Lost);
         }
-        let traceparent = context.map(|context| context.to_string()).unwrap_or_default();
+        let traceparent = context.map(|context| context.to_envelope()).unwrap_or_default();
         let envelope =
             Envelope { from: self.id.0, to: to.0, traceparent, kind: kind.into_owned(), payload, sequence };
         sender.try_send(envelope).map_err(|_| Loss::Lost)?;

@@ -121,6 +121,7 @@ impl EventLoop {
             };
             all.extend(value.as_u64().map(metric));
         }
+        all.extend(crate::metrics::dropped_spans());
         all
     }
 }

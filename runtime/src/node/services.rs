@@ -28,7 +28,7 @@ fn gone() -> Status {
 
 /// A client that sends a `traceparent` finds the spans of its call in its own trace.
 fn parent<T>(request: &Request<T>) -> Option<Context> {
-    Context::parse(request.metadata().get("traceparent")?.to_str().ok()?)
+    Context::from_request(|name| request.metadata().get_all(name).iter().filter_map(|it| it.to_str().ok()))
 }
 
 impl Services {

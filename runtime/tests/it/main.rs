@@ -1,6 +1,7 @@
 //! The runtime with a small node of its own. The tests of the program have Raft, in real processes.
 mod adder;
 mod driver;
+mod context;
 mod merge;
 mod config;
 mod served;
