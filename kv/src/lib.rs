@@ -12,7 +12,8 @@
 //! assert_eq!(Store::restore(&store.snapshot()), store);
 //! ```
 //!
-//! * [`Store`] is the state machine: get, put, delete, append, compare-and-set.
+//! * [`Store`] is the state machine: get, put, delete, append, compare-and-set, and a listing by prefix. A key is a
+//!   number, or a [`Name`].
 //! * [`Workload`] makes the commands of clients: how skewed the keys are, how many reads, whether values
 //!   repeat.
 //! * [`operation`] turns a call and its answer into an operation of a history, which
@@ -20,8 +21,13 @@
 #![no_std]
 extern crate alloc;
 
+mod command;
+pub use command::{Command, Key, Op, Output, Page, Refusal, Value};
+mod name;
+pub use name::Name;
 mod store;
-pub use store::{Command, Key, Output, Snapshot, Store, Value};
+pub use store::{Frozen, Snapshot, Store};
+mod paged;
 mod workload;
 pub use workload::{Skew, Values, Workload};
 mod history;

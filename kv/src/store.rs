@@ -1,112 +1,111 @@
-//! The store: a map, and the commands that read and change it.
-use alloc::{
-    collections::BTreeMap,
-    string::{String, ToString},
-    sync::Arc,
-    vec::Vec,
-};
-use core::fmt;
+//! The store: a map from keys to values, an index of the keys' names, and the limits of both.
+//!
+//! A name is a label on the entry of its key. A command by name and a command by number thus see the same value, and a key from a
+//! log that had no names gets its name with the next write by name.
+use alloc::{string::ToString, sync::Arc};
 
-use serde::{Deserialize, Serialize};
 use synod_protocol::StateMachine;
 
-/// A key. Workloads count them from 0.
-pub type Key = u64;
+use crate::{Command, Key, Name, Op, Output, Refusal, Value, name::FIRST_HASH, paged::Paged};
 
-/// What a key holds.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum Value {
-    Number(i64),
-    Text(String),
-}
+mod list;
+mod snapshot;
+pub use snapshot::{Frozen, Snapshot};
 
-impl fmt::Display for Value {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Value::Number(number) => number.fmt(f),
-            Value::Text(text) => write!(f, "{text:?}"),
-        }
-    }
-}
-
-/// What a client can ask for.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Command {
-    Get {
-        key: Key,
-    },
-    Put {
-        key: Key,
-        value: Value,
-    },
-    Delete {
-        key: Key,
-    },
-    /// Puts the text behind what the key holds: behind the digits of a number, and alone if it holds
-    /// nothing.
-    Append {
-        key: Key,
-        text: String,
-    },
-    /// Compare and set: puts `to` if the key holds `from`, and says whether it did.
-    Cas {
-        key: Key,
-        from: Value,
-        to: Value,
-    },
-}
-
-impl Command {
-    pub fn key(&self) -> Key {
-        match self {
-            Command::Get { key }
-            | Command::Put { key, .. }
-            | Command::Delete { key }
-            | Command::Append { key, .. }
-            | Command::Cas { key, .. } => *key,
-        }
-    }
-}
-
-impl fmt::Display for Command {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Command::Get { key } => write!(f, "get {key}"),
-            Command::Put { key, value } => write!(f, "put {key} {value}"),
-            Command::Delete { key } => write!(f, "delete {key}"),
-            Command::Append { key, text } => write!(f, "append {key} {text:?}"),
-            Command::Cas { key, from, to } => write!(f, "cas {key} {from} {to}"),
-        }
-    }
-}
-
-/// What the store answers.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Output {
-    /// The answer to a put, a delete or an append.
-    Done,
-    /// The answer to a get: what the key holds.
-    Value(Option<Value>),
-    /// The answer to a compare-and-set: did it set?
-    Set(bool),
-}
-
-/// A map from keys to values.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+/// A map from keys to values. A clone shares its memory with the original until one of them changes.
+///
+/// # Limits
+/// The limits bind every [`Command::Named`], and the other writes while the store holds a name. A log from before there were names has
+/// neither, so its writes are replayed as they were acknowledged, however large the store gets. A store above its limit takes the
+/// writes that do not grow it.
+#[derive(Clone, Default)]
 pub struct Store {
-    map: BTreeMap<Key, Value>,
+    map: Paged<Key, Entry>,
+    names: Paged<Arc<str>, ()>,
+    /// How many keys are hashes, with or without a name.
+    hashes: usize,
+    bytes: u64,
 }
 
-/// The pairs of a store, by key. Shared: a snapshot is copied often and never changed.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Snapshot(pub Arc<[(Key, Value)]>);
+#[derive(Clone, PartialEq, Eq)]
+struct Entry {
+    value: Held,
+    /// A key below [`FIRST_HASH`] has none here: its digits are its name.
+    name: Option<Arc<str>>,
+}
+
+/// Copies of a page share their texts. A number is cheaper to copy than to share.
+#[derive(Clone, PartialEq, Eq)]
+enum Held {
+    Number(Value),
+    Text(Arc<Value>),
+}
+
+impl Held {
+    fn new(value: Value) -> Held {
+        match value {
+            Value::Number(_) => Held::Number(value),
+            Value::Text(_) => Held::Text(Arc::new(value)),
+        }
+    }
+
+    fn get(&self) -> &Value {
+        match self {
+            Held::Number(value) => value,
+            Held::Text(value) => value,
+        }
+    }
+
+    fn append(&mut self, more: &str) {
+        let value = match self {
+            Held::Number(value) => value,
+            Held::Text(value) => Arc::make_mut(value),
+        };
+        match value {
+            Value::Text(text) => text.push_str(more),
+            Value::Number(number) => *self = Held::new(Value::Text(number.to_string() + more)),
+        }
+    }
+}
+
+impl Entry {
+    fn bytes(&self) -> u64 {
+        bytes(self.name.as_ref(), length(self.value.get()))
+    }
+}
+
+fn bytes(name: Option<&Arc<str>>, value_length: usize) -> u64 {
+    Store::BYTES_PER_KEY + (name.map_or(0, |name| name.len()) + value_length) as u64
+}
+
+/// The length of a value as text.
+fn length(value: &Value) -> usize {
+    match value {
+        Value::Number(number) => {
+            number.unsigned_abs().checked_ilog10().unwrap_or(0) as usize + 1 + usize::from(*number < 0)
+        }
+        Value::Text(text) => text.len(),
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Write<'a> {
+    Put(&'a Value),
+    Delete,
+    Append(&'a str),
+    Cas(Option<&'a Value>, &'a Value),
+}
 
 impl Store {
+    /// No write takes [`bytes`](Store::bytes) past this. All replicas must agree on it, so it is no setting.
+    pub const MOST_BYTES: u64 = 2 << 30;
+    /// No append takes a value past this length. gRPC's clients refuse an answer of more than 4 MiB.
+    pub const MOST_VALUE_BYTES: u64 = 4_000_000;
+    /// What a key counts in addition to its name and value: about the memory that the store needs for it.
+    pub const BYTES_PER_KEY: u64 = 160;
+
     pub fn get(&self, key: Key) -> Option<&Value> {
-        self.map.get(&key)
+        self.map.get(&key).map(|entry| entry.value.get())
     }
 
     pub fn len(&self) -> usize {
@@ -114,68 +113,202 @@ impl Store {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.map.is_empty()
+        self.len() == 0
     }
 
-    fn append(&mut self, key: Key, text: &str) {
-        let value = self.map.entry(key).or_insert_with(|| Value::Text(String::new()));
-        match value {
-            Value::Text(old) => old.push_str(text),
-            Value::Number(number) => {
-                // Not `format!`: the machinery behind it would cost more than all else that is done here.
-                let mut digits = number.to_string();
-                digits.push_str(text);
-                *value = Value::Text(digits);
+    /// The lengths of all names and values, and [`BYTES_PER_KEY`](Store::BYTES_PER_KEY) for each key.
+    pub fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    fn write(&mut self, key: Key, name: Option<&Name>, write: Write<'_>) -> Output {
+        let is_limited = name.is_some() || self.names.len() > 0;
+        let old = self.map.get(&key);
+        if old.zip(name).is_some_and(|(old, name)| collides(old, name)) {
+            return Output::Refused(Refusal::NameCollides);
+        }
+        let old_value = old.map(|old| old.value.get());
+        let (new_length, output) = match write {
+            Write::Delete => return self.delete(key),
+            Write::Cas(from, _) if from != old_value => return Output::Set(false),
+            Write::Cas(_, value) => (length(value), Output::Set(true)),
+            Write::Put(value) => (length(value), Output::Done),
+            Write::Append(text) => (old_value.map_or(0, length) + text.len(), Output::Done),
+        };
+        let old_name = old.and_then(|old| old.name.as_ref());
+        let new_name = name.filter(|_| key >= FIRST_HASH && old_name.is_none()).map(|name| &name.text);
+        let total = self.bytes - old.map_or(0, Entry::bytes) + bytes(old_name.or(new_name), new_length);
+        let is_longer = old_value.is_none_or(|old| new_length > length(old));
+        if is_limited && is_longer {
+            if matches!(write, Write::Append(_)) && new_length as u64 > Store::MOST_VALUE_BYTES {
+                return Output::Refused(Refusal::ValueTooLong { limit: Store::MOST_VALUE_BYTES });
+            }
+            if total > Store::MOST_BYTES {
+                return Output::Refused(Refusal::StoreFull { limit: Store::MOST_BYTES });
             }
         }
+        // A full store still takes a shorter value for an old key, but has no room for the key's name.
+        let new_name = new_name.filter(|_| total <= Store::MOST_BYTES.max(self.bytes)).cloned();
+        let Some(entry) = self.map.get_mut(&key) else {
+            let value = match write {
+                Write::Put(value) | Write::Cas(_, value) => value.clone(),
+                Write::Append(text) => Value::Text(text.into()),
+                Write::Delete => unreachable!("a delete has returned"),
+            };
+            self.add(key, Entry { value: Held::new(value), name: new_name });
+            return output;
+        };
+        self.bytes -= entry.bytes();
+        match write {
+            Write::Put(value) | Write::Cas(_, value) => entry.value = Held::new(value.clone()),
+            Write::Append(text) => entry.value.append(text),
+            Write::Delete => unreachable!("a delete has returned"),
+        }
+        if let Some(name) = new_name {
+            self.names.insert(name.clone(), ());
+            entry.name = Some(name);
+        }
+        self.bytes += entry.bytes();
+        output
     }
+
+    /// Adds an entry for a key that has none.
+    fn add(&mut self, key: Key, entry: Entry) {
+        self.bytes += entry.bytes();
+        self.hashes += usize::from(key >= FIRST_HASH);
+        if let Some(name) = &entry.name {
+            self.names.insert(name.clone(), ());
+        }
+        self.map.insert(key, entry);
+    }
+
+    fn delete(&mut self, key: Key) -> Output {
+        if let Some(entry) = self.map.remove(&key) {
+            self.bytes -= entry.bytes();
+            self.hashes -= usize::from(key >= FIRST_HASH);
+            if let Some(name) = &entry.name {
+                self.names.remove(name);
+            }
+        }
+        Output::Done
+    }
+}
+
+fn collides(entry: &Entry, name: &Name) -> bool {
+    entry.name.as_ref().is_some_and(|known| *known != name.text)
 }
 
 impl StateMachine for Store {
     type Command = Command;
     type Output = Output;
-    type Snapshot = Snapshot;
+    type Snapshot = Frozen;
 
     fn apply(&mut self, command: &Command) -> Output {
-        match command {
-            Command::Get { .. } => return self.query(command),
-            Command::Put { key, value } => {
-                self.map.insert(*key, value.clone());
-            }
-            Command::Delete { key } => {
-                self.map.remove(key);
-            }
-            Command::Append { key, text } => self.append(*key, text),
-            Command::Cas { key, from, to } => {
-                let Some(value) = self.map.get_mut(key).filter(|value| *value == from) else {
-                    return Output::Set(false);
-                };
-                *value = to.clone();
-                return Output::Set(true);
-            }
-        }
-        Output::Done
+        let (name, write) = match command {
+            Command::Get { .. } | Command::List { .. } => return self.query(command),
+            Command::Put { value, .. } => (None, Write::Put(value)),
+            Command::Delete { .. } => (None, Write::Delete),
+            Command::Append { text, .. } => (None, Write::Append(text)),
+            Command::Cas { from, to, .. } => (None, Write::Cas(Some(from), to)),
+            Command::Named { name, op } => match &**op {
+                Op::Get => return self.query(command),
+                Op::Put(value) => (Some(name), Write::Put(value)),
+                Op::Delete => (Some(name), Write::Delete),
+                Op::Append(text) => (Some(name), Write::Append(text)),
+                Op::Cas { from, to } => (Some(name), Write::Cas(from.as_ref(), to)),
+            },
+        };
+        self.write(command.key(), name, write)
     }
 
     fn is_read_only(command: &Command) -> bool {
-        matches!(command, Command::Get { .. })
+        match command {
+            Command::Named { op, .. } => matches!(**op, Op::Get),
+            _ => matches!(command, Command::Get { .. } | Command::List { .. }),
+        }
     }
 
-    /// Keys are independent of each other.
+    /// Keys are independent of each other, as long as the store is not full. A listing counts the keys without a name, so any update
+    /// can change it, whatever its prefix.
     fn interferes(update: &Command, with: &Command) -> bool {
-        update.key() == with.key()
+        matches!(with, Command::List { .. }) || update.key() == with.key()
     }
 
     fn query(&self, command: &Command) -> Output {
-        Output::Value(self.map.get(&command.key()).cloned())
+        let entry = match command {
+            Command::List { prefix, after, limit } => {
+                return Output::Page(self.list(prefix, after.as_deref(), *limit).into());
+            }
+            Command::Named { name, .. } => self.map.get(&name.key()).filter(|entry| !collides(entry, name)),
+            _ => self.map.get(&command.key()),
+        };
+        Output::Value(entry.map(|entry| entry.value.get().clone()))
     }
 
-    fn snapshot(&self) -> Snapshot {
-        let pairs: Vec<(Key, Value)> = self.map.iter().map(|(key, value)| (*key, value.clone())).collect();
-        Snapshot(pairs.into())
+    fn snapshot(&self) -> Frozen {
+        Frozen(self.clone())
     }
 
-    fn restore(snapshot: &Snapshot) -> Store {
-        Store { map: snapshot.0.iter().cloned().collect() }
+    fn restore(snapshot: &Frozen) -> Store {
+        snapshot.0.clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FULL: Output = Output::Refused(Refusal::StoreFull { limit: Store::MOST_BYTES });
+
+    fn put(name: &str, value: &str) -> Command {
+        Command::named(name, Op::Put(Value::Text(value.into())))
+    }
+
+    fn put_by_number(name: &str, value: &str) -> Command {
+        Command::Put { key: Name::from(name).key(), value: Value::Text(value.into()) }
+    }
+
+    #[test]
+    fn a_full_store_refuses_only_to_grow() {
+        let mut store = Store { bytes: Store::MOST_BYTES - Store::BYTES_PER_KEY - 4, ..Store::default() };
+        assert_eq!(store.apply(&put("a", "1234")), FULL);
+        assert_eq!(store.apply(&put("a", "123")), Output::Done);
+        let full = store.clone();
+        let cas = Op::Cas { from: None, to: Value::Number(1) };
+        let append = Command::named("a", Op::Append("4".into()));
+        for grows in
+            [put("a", "1234"), put("7", ""), put_by_number("7", ""), append, Command::named("b", cas)]
+        {
+            assert_eq!(store.apply(&grows), FULL, "{grows}");
+            assert_eq!((&store, store.bytes), (&full, Store::MOST_BYTES));
+        }
+        for fits in [put("a", "abc"), put("a", ""), Command::named("a", Op::Delete), put("b", "123")] {
+            assert_eq!(store.apply(&fits), Output::Done, "{fits}");
+        }
+    }
+
+    #[test]
+    fn a_log_without_names_is_replayed_past_the_limits() {
+        let mut store = Store { bytes: Store::MOST_BYTES, ..Store::default() };
+        let long = Command::Append { key: 1, text: "x".repeat(Store::MOST_VALUE_BYTES as usize + 1) };
+        assert_eq!(store.apply(&long), Output::Done);
+        assert_eq!(store.apply(&put_by_number("old", "1234")), Output::Done);
+        assert_eq!(store.apply(&put("new", "")), FULL);
+        let before = store.bytes;
+        assert_eq!(store.apply(&put("old", "abcd")), Output::Done);
+        assert_eq!((store.bytes, store.names.len()), (before, 0));
+        assert_eq!(store.apply(&put("old", "a")), Output::Done);
+        assert_eq!((store.bytes, store.names.len()), (before, 1));
+    }
+
+    #[test]
+    fn two_names_never_share_a_value() {
+        let mut store = Store::default();
+        let other = Entry { value: Held::new(Value::Number(1)), name: Some("other".into()) };
+        store.add(Name::from("a").key(), other);
+        assert_eq!(store.apply(&Command::named("a", Op::Get)), Output::Value(None));
+        for write in [put("a", "x"), Command::named("a", Op::Delete)] {
+            assert_eq!(store.apply(&write), Output::Refused(Refusal::NameCollides));
+        }
     }
 }

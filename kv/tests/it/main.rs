@@ -6,6 +6,8 @@ use synod_kv::{Command, Output, Skew, Store, Value, Values, Workload, operation}
 use synod_linearizability::{History, Options, Verdict, check};
 use synod_protocol::{ClientId, StateMachine, Time};
 
+mod names;
+
 /// A stream of bits for tests (SplitMix64).
 fn bits(seed: u64) -> impl FnMut() -> u64 {
     let mut state = seed;
@@ -45,6 +47,7 @@ fn apply_plainly(map: &mut BTreeMap<u64, String>, command: &Command) -> String {
             }
             holds.to_string()
         }
+        Command::Named { .. } | Command::List { .. } => unreachable!("the workload has numbers as keys"),
     }
 }
 
@@ -55,6 +58,7 @@ fn in_words(output: &Output) -> String {
         Output::Value(None) => "None".into(),
         Output::Value(Some(Value::Number(number))) => format!("{:?}", Some(number.to_string())),
         Output::Value(Some(Value::Text(text))) => format!("{:?}", Some(text)),
+        Output::Page(_) | Output::Refused(_) => format!("{output:?}"),
     }
 }
 

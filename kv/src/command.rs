@@ -1,0 +1,173 @@
+//! What clients ask of the store, and what it answers.
+//!
+//! Logs know a variant by its position, so new variants go at the end.
+use alloc::{boxed::Box, string::String, vec::Vec};
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::Name;
+
+/// A key. Workloads count them from 0, and each [`Name`] stands for one.
+pub type Key = u64;
+
+/// What a key holds.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Value {
+    Number(i64),
+    Text(String),
+}
+
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Value::Number(number) => number.fmt(f),
+            Value::Text(text) => write!(f, "{text:?}"),
+        }
+    }
+}
+
+/// What a client can ask for.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Command {
+    Get {
+        key: Key,
+    },
+    Put {
+        key: Key,
+        value: Value,
+    },
+    Delete {
+        key: Key,
+    },
+    /// Puts the text behind what the key holds: behind the digits of a number, and alone if it holds
+    /// nothing.
+    Append {
+        key: Key,
+        text: String,
+    },
+    /// Compare and set: puts `to` if the key holds `from`, and says whether it did.
+    Cas {
+        key: Key,
+        from: Value,
+        to: Value,
+    },
+    /// Does `op` to the key that the name stands for. A write also stores the name, so that a listing shows it.
+    Named {
+        name: Name,
+        op: Box<Op>,
+    },
+    /// Asks for a [`Page`] of the names that begin with `prefix`, in the order of their bytes.
+    List {
+        #[serde(default)]
+        prefix: Box<str>,
+        /// The last name of the page before.
+        #[serde(default)]
+        after: Option<Box<str>>,
+        /// The page has at most this many names. 0 stands for [`Page::MOST_NAMES`], and so does any larger number.
+        #[serde(default)]
+        limit: u32,
+    },
+}
+
+/// What [`Command::Named`] does to its key.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Op {
+    Get,
+    Put(Value),
+    Delete,
+    Append(String),
+    /// A `from` of `None` matches a key that holds nothing.
+    Cas {
+        from: Option<Value>,
+        to: Value,
+    },
+}
+
+impl Command {
+    pub fn named(name: &str, op: Op) -> Command {
+        Command::Named { name: name.into(), op: Box::new(op) }
+    }
+
+    /// The key that the command is about. A listing is about many, and gives `Key::MAX`.
+    pub fn key(&self) -> Key {
+        match self {
+            Command::Get { key }
+            | Command::Put { key, .. }
+            | Command::Delete { key }
+            | Command::Append { key, .. }
+            | Command::Cas { key, .. } => *key,
+            Command::Named { name, .. } => name.key(),
+            Command::List { .. } => Key::MAX,
+        }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Command::Get { key } => write!(f, "get {key}"),
+            Command::Put { key, value } => write!(f, "put {key} {value}"),
+            Command::Delete { key } => write!(f, "delete {key}"),
+            Command::Append { key, text } => write!(f, "append {key} {text:?}"),
+            Command::Cas { key, from, to } => write!(f, "cas {key} {from} {to}"),
+            Command::Named { name, op } => match &**op {
+                Op::Get => write!(f, "get {name:?}"),
+                Op::Put(value) => write!(f, "put {name:?} {value}"),
+                Op::Delete => write!(f, "delete {name:?}"),
+                Op::Append(text) => write!(f, "append {name:?} {text:?}"),
+                Op::Cas { from: Some(from), to } => write!(f, "cas {name:?} {from} {to}"),
+                Op::Cas { from: None, to } => write!(f, "cas {name:?} absent {to}"),
+            },
+            Command::List { prefix, after: None, .. } => write!(f, "list {prefix:?}"),
+            Command::List { prefix, after: Some(after), .. } => write!(f, "list {prefix:?} after {after:?}"),
+        }
+    }
+}
+
+/// What the store answers.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Output {
+    /// The answer to a put, a delete or an append.
+    Done,
+    /// The answer to a get: what the key holds.
+    Value(Option<Value>),
+    /// The answer to a compare-and-set: did it set?
+    Set(bool),
+    /// The answer to a listing.
+    Page(Box<Page>),
+    /// The write has changed nothing.
+    Refused(Refusal),
+}
+
+/// A part of a listing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Page {
+    pub names: Vec<String>,
+    /// More names follow the last one.
+    pub more: bool,
+    /// How many keys of the whole store cannot be listed, because they were only ever written by their number from 2⁶³ on.
+    pub unnamed: u64,
+}
+
+impl Page {
+    pub const MOST_NAMES: usize = 1_000;
+    /// A page ends with the name that brings it to this many bytes.
+    pub const MOST_BYTES: usize = 64 << 10;
+}
+
+/// Why the store refuses a write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Refusal {
+    /// The store would grow past this many bytes.
+    StoreFull { limit: u64 },
+    /// The append would make the value longer than this many bytes.
+    ValueTooLong { limit: u64 },
+    /// Another name stands for the same key. Among ten million names, the chance of such a pair is 1 in 180,000.
+    NameCollides,
+}

@@ -1,0 +1,194 @@
+//! How a store is copied, compared, written and read.
+//!
+//! None of this shows the pages, and a name appears only where there is one. A store without names thus reads, prints and hashes as a
+//! plain map does, which old data folders and pinned runs rely on.
+use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
+use core::{
+    fmt,
+    hash::{Hash, Hasher},
+};
+
+use serde::{
+    Deserialize, Deserializer, Serialize, Serializer,
+    de::{Error, SeqAccess, Visitor},
+    ser::{SerializeMap, SerializeSeq, SerializeStruct},
+};
+
+use super::{Entry, Held, Store};
+use crate::{Key, Name, Value, name::FIRST_HASH};
+
+/// A store at one moment: its snapshot as a state machine. It shares the store's pages and values.
+///
+/// It is written as a list of `[key, value]` and `[key, value, name]`, by key.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub struct Frozen(pub(super) Store);
+
+/// A copy of the pairs of a store, by key. A key with a name comes twice: first with its name, and then with its value.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Snapshot(pub Arc<[(Key, Value)]>);
+
+impl Store {
+    /// Copies all pairs. `StateMachine::snapshot`, which the algorithms call, gives a [`Frozen`] and copies none.
+    pub fn snapshot(&self) -> Snapshot {
+        let pairs = self.map.iter().flat_map(|(key, entry)| {
+            let name = entry.name.as_deref().map(|name| Value::Text(name.into()));
+            name.into_iter().chain([entry.value.get().clone()]).map(|value| (*key, value))
+        });
+        Snapshot(pairs.collect())
+    }
+
+    /// The store that these pairs were copied from.
+    pub fn restore(snapshot: &Snapshot) -> Store {
+        let mut store = Store::default();
+        for (key, value) in snapshot.0.iter() {
+            let name = match store.get(*key) {
+                Some(Value::Text(text)) => Some(Name::from(text.as_str())).filter(|name| names(name, *key)),
+                _ => None,
+            };
+            store.load(*key, value.clone(), name);
+        }
+        store
+    }
+
+    fn load(&mut self, key: Key, value: Value, name: Option<Name>) {
+        self.delete(key);
+        self.add(key, Entry { value: Held::new(value), name: name.map(|name| name.text) });
+    }
+}
+
+fn names(name: &Name, key: Key) -> bool {
+    name.key() == key && key >= FIRST_HASH
+}
+
+impl PartialEq for Store {
+    fn eq(&self, other: &Store) -> bool {
+        self.len() == other.len() && self.map.iter().eq(other.map.iter())
+    }
+}
+
+impl Eq for Store {}
+
+impl Hash for Store {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write_usize(self.len());
+        self.map.iter().for_each(|(key, entry)| {
+            (key, entry.value.get()).hash(state);
+            if let Some(name) = &entry.name {
+                name.hash(state);
+            }
+        });
+    }
+}
+
+/// The values of a store, by key.
+struct Values<'a>(&'a Store);
+
+/// The names of a store, in their order.
+struct Names<'a>(&'a Store);
+
+impl fmt::Debug for Values<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut map = f.debug_map();
+        for (key, entry) in self.0.map.iter() {
+            map.entry(entry.name.as_ref().map_or(key as &dyn fmt::Debug, |name| name), entry.value.get());
+        }
+        map.finish()
+    }
+}
+
+impl fmt::Debug for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Store").field("map", &Values(self)).finish()
+    }
+}
+
+impl fmt::Debug for Frozen {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.snapshot().fmt(f)
+    }
+}
+
+impl Serialize for Values<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut map = serializer.serialize_map(Some(self.0.len()))?;
+        self.0.map.iter().try_for_each(|(key, entry)| map.serialize_entry(key, entry.value.get()))?;
+        map.end()
+    }
+}
+
+impl Serialize for Names<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut list = serializer.serialize_seq(Some(self.0.names.len()))?;
+        self.0.names.iter().try_for_each(|(name, ())| list.serialize_element(name))?;
+        list.end()
+    }
+}
+
+impl Serialize for Store {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let has_names = self.names.len() > 0;
+        let mut fields = serializer.serialize_struct("Store", 1 + usize::from(has_names))?;
+        fields.serialize_field("map", &Values(self))?;
+        if has_names {
+            fields.serialize_field("names", &Names(self))?;
+        }
+        fields.end()
+    }
+}
+
+impl<'de> Deserialize<'de> for Store {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Store, D::Error> {
+        #[derive(Deserialize)]
+        #[serde(rename = "Store")]
+        struct Fields {
+            map: BTreeMap<Key, Value>,
+            #[serde(default)]
+            names: Vec<Name>,
+        }
+        let fields = Fields::deserialize(deserializer)?;
+        let mut names: BTreeMap<_, _> = fields.names.into_iter().map(|name| (name.key(), name)).collect();
+        let mut store = Store::default();
+        for (key, value) in fields.map {
+            store.load(key, value, (key >= FIRST_HASH).then(|| names.remove(&key)).flatten());
+        }
+        if names.is_empty() { Ok(store) } else { Err(D::Error::custom("a name in the store has no value")) }
+    }
+}
+
+impl Serialize for Frozen {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut list = serializer.serialize_seq(Some(self.0.len()))?;
+        self.0.map.iter().try_for_each(|(key, entry)| match &entry.name {
+            None => list.serialize_element(&(key, entry.value.get())),
+            name => list.serialize_element(&(key, entry.value.get(), name)),
+        })?;
+        list.end()
+    }
+}
+
+impl<'de> Deserialize<'de> for Frozen {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Frozen, D::Error> {
+        deserializer.deserialize_seq(Frozen::default())
+    }
+}
+
+/// Reads one entry at a time, so that a large snapshot is never in memory twice.
+impl<'de> Visitor<'de> for Frozen {
+    type Value = Frozen;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list of keys with their values")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> Result<Frozen, A::Error> {
+        #[derive(Deserialize)]
+        struct Written(Key, Value, #[serde(default)] Option<Name>);
+        while let Some(Written(key, value, name)) = list.next_element()? {
+            if name.as_ref().is_some_and(|name| !names(name, key)) {
+                return Err(A::Error::custom("a key in the snapshot has the name of another"));
+            }
+            self.0.load(key, value, name);
+        }
+        Ok(self)
+    }
+}
