@@ -18,6 +18,7 @@ use crate::{
     Config, Error, certs,
     error::{printable, reason},
     proto::{self, Session, admin_client::AdminClient, calls_client::CallsClient, kv_client::KvClient},
+    store::Reason,
     tls::{self, Tls},
 };
 
@@ -28,6 +29,9 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// A call names its cluster in this metadata.
 pub(crate) const CLUSTER: &str = "synod-cluster";
+/// A call with this metadata is not forwarded, so that its client learns the leader.
+pub(crate) const FORWARD: &str = "synod-forward";
+pub(crate) const NEVER: &str = "never";
 const OTHER_CLUSTER: &str = "this node is of another cluster";
 
 pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
@@ -36,11 +40,17 @@ pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
 
 /// Adds the name of the cluster to each call. Another cluster may listen at the addresses of the config.
 #[derive(Clone)]
-struct Named(AsciiMetadataValue);
+struct Named {
+    cluster: AsciiMetadataValue,
+    follows_leader: bool,
+}
 
 impl Interceptor for Named {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        request.metadata_mut().insert(CLUSTER, self.0.clone());
+        request.metadata_mut().insert(CLUSTER, self.cluster.clone());
+        if self.follows_leader {
+            request.metadata_mut().insert(FORWARD, AsciiMetadataValue::from_static(NEVER));
+        }
         Ok(request)
     }
 }
@@ -78,6 +88,11 @@ pub enum Operation {
     },
     /// A request of any algorithm, in JSON.
     Call(String),
+    /// Puts the value if the key holds nothing. The outcome is [`Outcome::Set`].
+    PutIfAbsent {
+        key: String,
+        value: String,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,21 +123,37 @@ pub(crate) struct Connections {
     cluster: String,
     /// The place of the node that is asked first.
     next: usize,
+    /// No other node than that one is asked.
+    stays: bool,
 }
 
 impl Connections {
     /// It must be called inside a runtime.
     pub(crate) fn new(config: &Config) -> Result<Connections, Error> {
+        Connections::to(config, None)
+    }
+
+    fn to(config: &Config, only: Option<NodeId>) -> Result<Connections, Error> {
+        if let Some(id) = only.filter(|id| config.member(*id).is_none()) {
+            let nodes = config.nodes.len();
+            return Err(Error::Setup(format!("the config has no node {}: its ids are 1 to {nodes}", id.0)));
+        }
         let tls = Tls::read(config, certs::CLIENT)?;
         let cluster = config.name.clone();
-        let named =
-            Named(cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is no name of a cluster")))?);
+        let name =
+            cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is no name of a cluster")))?;
+        let named = Named { cluster: name, follows_leader: only.is_none() };
         let channel = |node: &crate::Member| {
             let channel = tls::endpoint(config, tls.as_ref(), node.id, &node.address)?.connect_lazy();
             Ok((node.address.clone(), InterceptedService::new(channel, named.clone())))
         };
         let channels = config.nodes.iter().map(channel).collect::<Result<_, Error>>()?;
-        Ok(Connections { channels, cluster, next: 0 })
+        Ok(Connections {
+            channels,
+            cluster,
+            next: only.map_or(0, |id| id.0 as usize - 1),
+            stays: only.is_some(),
+        })
     }
 
     /// The next call goes to this node first, counted from 0 and in a circle.
@@ -158,6 +189,17 @@ impl Connections {
         self.retry(deadline, |channel| once(channel, Some(session), operation.clone())).await
     }
 
+    /// Any node gives out a session, so a cluster in which none does so soon is not there.
+    async fn open(&mut self, deadline: Instant) -> Result<Session, CallError> {
+        let open =
+            |channel| async { Ok(CallsClient::new(channel).open(proto::OpenRequest {}).await?.into_inner()) };
+        let soon = deadline.min(Instant::now() + TRY * self.channels.len() as u32);
+        self.retry(soon, open).await.map_err(|error| match error {
+            CallError::Unknown(heard) => CallError::Unreachable(heard),
+            other => other,
+        })
+    }
+
     async fn retry<T, F: Future<Output = Result<T, Status>>>(
         &mut self,
         deadline: Instant,
@@ -174,19 +216,20 @@ impl Connections {
                 Ok(Err(status)) => status,
                 Err(_) => Status::deadline_exceeded("it does not answer"),
             };
-            if matches!(
-                status.code(),
-                Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange
-            ) {
-                return Err(CallError::Refused(reason(&status)));
+            if let Some(error) = is_final(address, &status) {
+                return Err(error);
             }
             // One stranger among the nodes is like a node that is down. An earlier try may have reached the right node at its address.
             is_stranger[self.next] |=
                 heard[self.next].is_none() && status.message().starts_with(OTHER_CLUSTER);
-            if is_stranger.iter().all(|it| *it) {
+            if is_stranger.iter().all(|it| *it) || (self.stays && is_stranger[self.next]) {
                 return Err(CallError::Refused(format!("{address}: {}", reason(&status))));
             }
             heard[self.next] = Some(format!("{address}: {}", reason(&status)));
+            if self.stays {
+                sleep(PAUSE).await;
+                continue;
+            }
             let leader = status
                 .get_details_error_info()
                 .and_then(|info| info.metadata.get("leader_id")?.parse::<usize>().ok());
@@ -198,6 +241,22 @@ impl Connections {
             was_redirected = leader.is_some();
         }
         Err(CallError::Unknown(heard.into_iter().flatten().map(|line| format!("\n  {line}")).collect()))
+    }
+}
+
+/// The error of a call that no further try can help.
+fn is_final(address: &str, status: &Status) -> Option<CallError> {
+    use Reason::{KeyCollides, NotUpgraded, RequestTooLong, SessionOutdated, StoreFull, ValueTooLong};
+    match (status.code(), Reason::of(status)) {
+        (_, Some(SessionOutdated)) => Some(CallError::Unknown(format!("\n  {address}: {}", reason(status)))),
+        (Code::Unimplemented, _) if status.message().is_empty() => {
+            Some(CallError::Refused(format!("{address} has no such call; upgrade all nodes")))
+        }
+        (Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange, _)
+        | (_, Some(RequestTooLong | StoreFull | ValueTooLong | KeyCollides | NotUpgraded)) => {
+            Some(CallError::Refused(reason(status)))
+        }
+        _ => None,
     }
 }
 
@@ -217,6 +276,10 @@ async fn once(channel: Channel, session: Option<Session>, operation: Operation) 
         Operation::CompareAndSet { key, expected, value } => {
             let request = proto::CompareAndSetRequest { key, expected, value, session };
             kv.compare_and_set(request).await.map(|it| Outcome::Set(it.into_inner().was_set))
+        }
+        Operation::PutIfAbsent { key, value } => {
+            let request = proto::PutRequest { key, value, session };
+            kv.put_if_absent(request).await.map(|it| Outcome::Set(it.into_inner().was_set))
         }
         Operation::Members { voters, learners } => {
             admin.members(proto::MembersRequest { voters, learners, session }).await.map(done)
@@ -242,8 +305,20 @@ impl Client {
     /// # Errors
     /// The cluster has certificates, and the client's cannot be used.
     pub fn new(config: &Config) -> Result<Client, Error> {
+        Client::to(config, None)
+    }
+
+    /// A client that makes its calls at this node alone. A follower forwards them to the leader.
+    ///
+    /// # Errors
+    /// The config has no such node, or the client's certificate cannot be used.
+    pub fn at(config: &Config, node: NodeId) -> Result<Client, Error> {
+        Client::to(config, Some(node))
+    }
+
+    fn to(config: &Config, only: Option<NodeId>) -> Result<Client, Error> {
         let runtime = crate::runtime()?;
-        let connections = runtime.block_on(async { Connections::new(config) })?;
+        let connections = runtime.block_on(async { Connections::to(config, only) })?;
         Ok(Client { connections, runtime })
     }
 
@@ -252,16 +327,34 @@ impl Client {
     pub fn call(&mut self, operation: &Operation, patience: Duration) -> Result<Outcome, CallError> {
         self.runtime.block_on(async {
             let deadline = Instant::now() + patience;
-            let open = |channel| async {
-                Ok(CallsClient::new(channel).open(proto::OpenRequest {}).await?.into_inner())
-            };
-            // Any node gives out a session, so a cluster in which none does so soon is not there.
-            let soon = deadline.min(Instant::now() + TRY * self.connections.channels.len() as u32);
-            let session = self.connections.retry(soon, open).await.map_err(|error| match error {
-                CallError::Unknown(heard) => CallError::Unreachable(heard),
-                other => other,
-            })?;
+            let session = self.connections.open(deadline).await?;
             self.connections.call(session, operation, deadline).await
+        })
+    }
+
+    /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of this one.
+    ///
+    /// # Errors
+    /// The call was refused, or not answered within `patience`.
+    pub fn list(
+        &mut self,
+        prefix: &str,
+        after: Option<&str>,
+        patience: Duration,
+    ) -> Result<proto::ListResponse, CallError> {
+        self.runtime.block_on(async {
+            let deadline = Instant::now() + patience;
+            let session = Some(self.connections.open(deadline).await?);
+            let list = |channel| async move {
+                let request = proto::ListRequest {
+                    prefix: prefix.into(),
+                    after: after.map(Into::into),
+                    limit: 0,
+                    session,
+                };
+                Ok(KvClient::new(channel).list(request).await?.into_inner())
+            };
+            self.connections.retry(deadline, list).await
         })
     }
 

@@ -157,7 +157,8 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
         takes_replaced_disks: !meta.ran_without_rejoins,
         wakers: outputs.peers.wakers(),
     };
-    let client_services = services::Services { facts: facts.clone(), asks, control: control.clone() };
+    let shared = services::Shared::new(id, known.clone());
+    let client_services = services::Services { facts: facts.clone(), asks, control: control.clone(), shared };
     let health = listener::serve(listener, tls, peer_service, client_services)?;
     if let Some(listener) = metrics_listener {
         listener::serve_metrics(listener, control.clone());

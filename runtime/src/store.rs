@@ -1,13 +1,19 @@
 //! The typed API as requests and responses in JSON: those of `synod-kv`'s store, and those by which Raft changes members and leader.
 //!
-//! Any algorithm whose requests read so gets the typed API. Any other one refuses them, and has the service `Calls`.
+//! Any algorithm whose requests read so gets the typed API, with the store's commands either bare or inside `{"Command":…}`. Any
+//! other one refuses them, and has the service `Calls`.
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use tonic::Status;
 
-#[derive(Debug, Serialize)]
+mod reason;
+pub(crate) use reason::Reason;
+
+#[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Request<'a> {
+    Named { name: &'a str, op: Op<'a> },
+    List { prefix: &'a str, after: Option<&'a str>, limit: u32 },
     Get { key: u64 },
     Put { key: u64, value: &'a str },
     Append { key: u64, text: &'a str },
@@ -17,10 +23,51 @@ pub(crate) enum Request<'a> {
     TransferLeadership(u32),
 }
 
-impl Request<'_> {
-    pub(crate) fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("it has numbers and texts")
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Op<'a> {
+    Get,
+    Put(&'a str),
+    Append(&'a str),
+    Delete,
+    Cas { from: Option<&'a str>, to: &'a str },
+}
+
+impl<'a> Request<'a> {
+    pub(crate) fn to_json(self, is_wrapped: bool) -> String {
+        let json = serde_json::to_string(&self).expect("it has numbers and texts");
+        if is_wrapped { format!(r#"{{"Command":{json}}}"#) } else { json }
     }
+
+    /// Says whether a node of the first release cannot read this request.
+    pub(crate) fn needs_names(self) -> bool {
+        matches!(self, Request::Named { .. } | Request::List { .. })
+    }
+
+    /// The same command in the form of the first release, if that has one. It finds the same value, and stores no name.
+    pub(crate) fn by_number(self) -> Option<Request<'a>> {
+        let Request::Named { name, op } = self else { return None };
+        let key = key(name);
+        Some(match op {
+            Op::Get => Request::Get { key },
+            Op::Put(value) => Request::Put { key, value },
+            Op::Append(text) => Request::Append { key, text },
+            Op::Delete => Request::Delete { key },
+            Op::Cas { from, to } => Request::Cas { key, from: from?, to },
+        })
+    }
+}
+
+/// Says whether the JSON of a call is a [`Request::Named`].
+pub(crate) fn is_named(json: &str) -> bool {
+    let json: Json = serde_json::from_str(json).unwrap_or_default();
+    json.get("Command").unwrap_or(&json).pointer("/named/op").is_some()
+}
+
+/// Says whether this is the store's answer to a read.
+pub(crate) fn answers_a_read(json: &str) -> bool {
+    let json = json.strip_prefix(r#"{"Output":"#).unwrap_or(json);
+    json.starts_with(r#"{"value":"#) || json.starts_with(r#"{"page":"#)
 }
 
 #[derive(Debug, Deserialize)]
@@ -30,19 +77,60 @@ pub(crate) enum Response {
     Done,
     Value(Json),
     Set(bool),
+    Page {
+        names: Vec<String>,
+        more: bool,
+        unnamed: u64,
+    },
+    Refused(Refusal),
     DeniedByRaft(Json),
+    /// An algorithm that takes commands inside `{"Command":…}` answers so.
+    #[serde(rename = "Output")]
+    Wrapped(Box<Response>),
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Refusal {
+    StoreFull { limit: u64 },
+    ValueTooLong { limit: u64 },
+    NameCollides,
 }
 
 impl Response {
-    /// A denial is an error.
+    /// A denial or a refusal is an error.
     pub(crate) fn read(json: &str) -> Result<Response, Status> {
-        match serde_json::from_str(json) {
-            Ok(Response::DeniedByRaft(why)) => Err(Status::aborted(format!("denied: {}", denial(&why)))),
-            Ok(response) => Ok(response),
-            Err(_) => Err(Status::unimplemented(
-                "this algorithm does not answer as the key-value store does; use synod.v1.Calls",
-            )),
-        }
+        let foreign = "this algorithm does not answer as the key-value store does; use synod.v1.Calls";
+        serde_json::from_str::<Response>(json).map_err(|_| Status::unimplemented(foreign))?.checked()
+    }
+
+    fn checked(self) -> Result<Response, Status> {
+        let (reason, why) = match self {
+            Response::Wrapped(response) => return response.checked(),
+            Response::Refused(Refusal::StoreFull { limit }) => (
+                Reason::StoreFull,
+                format!("the store would grow past its limit of {limit} bytes; delete keys"),
+            ),
+            Response::Refused(Refusal::ValueTooLong { limit }) => (
+                Reason::ValueTooLong,
+                format!("the value would grow past {limit} bytes; go on under another key"),
+            ),
+            Response::Refused(Refusal::NameCollides) => {
+                (Reason::KeyCollides, "another key has the same hash as this one; choose another key".into())
+            }
+            Response::DeniedByRaft(why) => {
+                let Some(up_to) = why.pointer("/SessionExpired/up_to") else {
+                    return Err(Status::aborted(format!("denied: {}", denial(&why))));
+                };
+                let why = format!(
+                    "denied: the sessions of the clients up to {up_to} have expired; take a session from synod.v1.Calls/Open, or a \
+                     higher client number that nobody has used"
+                );
+                return Err(Reason::SessionExpired.status(why, [("up_to", up_to.to_string())]));
+            }
+            response => return Ok(response),
+        };
+        Err(reason.status(why, []))
     }
 }
 
@@ -73,8 +161,8 @@ pub(crate) fn text(value: Json) -> Option<String> {
     }
 }
 
-/// The store's keys are numbers. Names take the upper half of them.
-pub(crate) fn key(name: &str) -> u64 {
+/// The number that a name stands for, as in `synod_kv::Name`.
+fn key(name: &str) -> u64 {
     match name.parse::<u64>() {
         Ok(number) if number < 1 << 63 && number.to_string() == name => number,
         _ => {
@@ -103,5 +191,16 @@ mod tests {
         assert_eq!(key("7"), 7);
         assert_eq!(key("abc"), 0xba78_16bf_8f01_cfea);
         assert!(key("07") >= 1 << 63 && key("+7") >= 1 << 63);
+    }
+
+    #[test]
+    fn refusals_of_the_store_and_of_raft_have_their_reasons() {
+        for (json, reason) in [
+            (r#"{"refused":{"store_full":{"limit":9}}}"#, Reason::StoreFull),
+            (r#"{"Output":{"refused":"name_collides"}}"#, Reason::KeyCollides),
+            (r#"{"denied_by_raft":{"SessionExpired":{"up_to":9}}}"#, Reason::SessionExpired),
+        ] {
+            assert_eq!(Reason::of(&Response::read(json).expect_err("it is refused")), Some(reason));
+        }
     }
 }

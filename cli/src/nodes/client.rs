@@ -1,6 +1,6 @@
 //! `synod kv`, `synod call` and `synod admin`: the clients of a real cluster.
 use std::{
-    io::{self, IsTerminal, Read},
+    io::{self, IsTerminal, Read, Write},
     time::Duration,
 };
 
@@ -14,8 +14,8 @@ use synod_runtime::{CallError, Client, Config, Operation, Outcome, proto::Status
 use super::{ConfigArg, duration, node_id};
 use crate::{algorithms, exit::Exit, failure::Failure};
 
-const EXITS: &str = "Exit codes: 0 done, 1 the key holds nothing or was not set, or a member is down, 2 usage or refused, 3 no answer: the call \
-                     may or may not take effect, 10 no node is reached.";
+const EXITS: &str = "Exit codes: 0 done, 1 the key holds nothing or was not set, a member is down, or there is no leader, 2 usage or \
+                     refused, 3 no answer: the call may or may not take effect, 10 no node is reached.";
 
 #[derive(Debug, Args)]
 struct Reach {
@@ -27,19 +27,36 @@ struct Reach {
     timeout: Duration,
 }
 
+#[derive(Debug, Args)]
+struct At {
+    /// Make the call at this node alone; a follower forwards it to the leader
+    #[arg(long, value_name = "N", value_parser = node_id, global = true)]
+    node: Option<u32>,
+}
+
+impl At {
+    fn client(&self, config: &Config) -> Result<Client, Failure> {
+        Ok(self.node.map_or_else(|| Client::new(config), |node| Client::at(config, NodeId(node)))?)
+    }
+}
+
 const KV_EXAMPLES: &str = "\
 Examples:
   synod kv put colour blue
   synod kv cas colour blue green      sets it only if it holds blue
   synod kv get colour
-  synod kv append lock ''             makes the key hold the empty text if it holds nothing, …
-  synod kv cas lock '' me             … so that exactly one client takes it";
+  synod kv cas lock --absent me       sets it only if it holds nothing
+  synod kv list users/                prints the keys that begin with users/
+  synod kv get colour --node 2        asks n2, and no other node";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{KV_EXAMPLES}\n\n{EXITS}"))]
 pub(crate) struct KvArgs {
     #[command(subcommand)]
     operation: Kv,
+
+    #[command(flatten)]
+    at: At,
 
     #[command(flatten)]
     reach: Reach,
@@ -59,20 +76,73 @@ enum Kv {
     #[command(alias = "del")]
     Delete { key: String },
     /// Put the value if the key holds the expected one
-    #[command(allow_negative_numbers = true)]
-    Cas { key: String, expected: String, value: String },
+    #[command(
+        allow_negative_numbers = true,
+        override_usage = "synod kv cas [OPTIONS] <KEY> <EXPECTED> <VALUE>\n       synod kv cas [OPTIONS] <KEY> --absent <VALUE>"
+    )]
+    Cas {
+        key: String,
+        /// What the key must hold; left out with --absent
+        expected: String,
+        value: Option<String>,
+        /// Expect the key to hold nothing
+        #[arg(long)]
+        absent: bool,
+    },
+    /// Print the keys that begin with the prefix, one on each line, in the order of their bytes
+    #[command(alias = "ls", allow_negative_numbers = true)]
+    List {
+        prefix: Option<String>,
+        /// Print each key as a string of JSON, for keys with line breaks
+        #[arg(long)]
+        json: bool,
+    },
 }
 
-pub(super) fn kv(KvArgs { operation, reach }: KvArgs) -> Result<Exit, Failure> {
+pub(super) fn kv(KvArgs { operation, at, reach }: KvArgs) -> Result<Exit, Failure> {
     let operation = match operation {
         Kv::Get { key } => Operation::Get { key },
         Kv::Put { key, value: Some(value) } => Operation::Put { key, value },
         Kv::Put { key, value: None } => Operation::Put { key, value: piped()? },
         Kv::Append { key, value } => Operation::Append { key, value },
         Kv::Delete { key } => Operation::Delete { key },
-        Kv::Cas { key, expected, value } => Operation::CompareAndSet { key, expected, value },
+        Kv::Cas { key, expected, value: Some(value), absent: false } => {
+            Operation::CompareAndSet { key, expected, value }
+        }
+        Kv::Cas { key, expected: value, value: None, absent: true } => Operation::PutIfAbsent { key, value },
+        Kv::Cas { .. } => {
+            return Err(Failure::usage(anyhow!(
+                "write `cas KEY EXPECTED VALUE`, or `cas KEY --absent VALUE`"
+            )));
+        }
+        Kv::List { prefix, json } => {
+            return list(at.client(&reach.config.read()?)?, &prefix.unwrap_or_default(), json, reach.timeout);
+        }
     };
-    make(&reach.config.read()?, &operation, reach.timeout)
+    make(at.client(&reach.config.read()?)?, &operation, reach.timeout)
+}
+
+fn list(mut client: Client, prefix: &str, as_json: bool, patience: Duration) -> Result<Exit, Failure> {
+    let mut after = None;
+    let unnamed = loop {
+        let mut page = client.list(prefix, after.as_deref(), patience).map_err(failure)?;
+        let line = |key: &String| if as_json { format!("{}\n", json!(key)) } else { format!("{key}\n") };
+        match io::stdout().write_all(page.keys.iter().map(line).collect::<String>().as_bytes()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(Exit::Holds),
+            written => written.map_err(|error| Failure::environment(anyhow!("stdout: {error}")))?,
+        }
+        after = page.keys.pop().filter(|_| page.more);
+        if after.is_none() {
+            break page.unnamed;
+        }
+    };
+    if unnamed > 0 {
+        eprintln!(
+            "keys without a stored name: {unnamed}. The first release kept only a hash of each key. `synod kv get KEY` finds such a key, \
+             and its next write adds it to the list"
+        );
+    }
+    Ok(Exit::Holds)
 }
 
 /// Reads a little more than a node takes, so that the node refuses a value that is too long.
@@ -86,7 +156,8 @@ fn piped() -> Result<String, Failure> {
 const CALL_EXAMPLES: &str = "\
 Examples:
   synod call '{\"Put\":7}'      a request as JSON, as traces and replay files have it
-  synod call '\"Get\"'";
+  synod call '\"Get\"'
+  synod call x=1 --node 2     makes the call at n2, and at no other node";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{CALL_EXAMPLES}\n\n{EXITS}"))]
@@ -95,10 +166,13 @@ pub(crate) struct CallArgs {
     request: String,
 
     #[command(flatten)]
+    at: At,
+
+    #[command(flatten)]
     reach: Reach,
 }
 
-pub(super) fn call(CallArgs { request, reach }: &CallArgs) -> Result<Exit, Failure> {
+pub(super) fn call(CallArgs { request, at, reach }: &CallArgs) -> Result<Exit, Failure> {
     let config = reach.config.read()?;
     let typed =
         config.algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
@@ -109,16 +183,19 @@ pub(super) fn call(CallArgs { request, reach }: &CallArgs) -> Result<Exit, Failu
         }
         _ => request.clone(),
     };
-    make(&config, &Operation::Call(json), reach.timeout)
+    make(at.client(&config)?, &Operation::Call(json), reach.timeout)
 }
 
-fn make(config: &Config, operation: &Operation, patience: Duration) -> Result<Exit, Failure> {
-    let outcome = Client::new(config)?.call(operation, patience).map_err(|error| match error {
+fn failure(error: CallError) -> Failure {
+    match error {
         CallError::Refused(_) => Failure::usage(error),
         CallError::Unreachable(_) => Failure::environment(error),
         CallError::Unknown(_) => Failure { exit: Exit::Inconclusive, error: error.into() },
-    })?;
-    let text = match outcome {
+    }
+}
+
+fn make(mut client: Client, operation: &Operation, patience: Duration) -> Result<Exit, Failure> {
+    let text = match client.call(operation, patience).map_err(failure)? {
         Outcome::Done | Outcome::Set(true) => "OK".to_owned(),
         Outcome::Value(Some(text)) | Outcome::Json(text) => text,
         Outcome::Value(None) => {
@@ -126,7 +203,11 @@ fn make(config: &Config, operation: &Operation, patience: Duration) -> Result<Ex
             return Ok(Exit::Violated);
         }
         Outcome::Set(false) => {
-            eprintln!("not set: the key holds another value, or nothing");
+            let wants_nothing = matches!(operation, Operation::PutIfAbsent { .. });
+            eprintln!(
+                "not set: the key holds {}",
+                if wants_nothing { "a value" } else { "another value, or nothing" }
+            );
             return Ok(Exit::Violated);
         }
     };
@@ -152,7 +233,7 @@ pub(crate) struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Admin {
-    /// Show each node as it sees things
+    /// Show each node as it sees things; fail if a member is down or there is no leader
     Status {
         /// One JSON document on stdout
         #[arg(long)]
@@ -183,9 +264,9 @@ pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failur
     match task {
         Admin::Status { json } => status(&config, json),
         Admin::Members { voters, learners } => {
-            make(&config, &Operation::Members { voters, learners }, reach.timeout)
+            make(Client::new(&config)?, &Operation::Members { voters, learners }, reach.timeout)
         }
-        Admin::Transfer { to } => make(&config, &Operation::Transfer { to }, reach.timeout),
+        Admin::Transfer { to } => make(Client::new(&config)?, &Operation::Transfer { to }, reach.timeout),
         Admin::Snapshot { node } => {
             let written = Client::new(&config)?.snapshot(NodeId(node));
             let written = written
@@ -214,24 +295,39 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
                 "id": node.id.0, "address": node.address, "up": true, "leads": it.leads, "term": it.term,
                 "commit_index": it.commit_index, "voters": it.voters, "learners": it.learners, "records": it.records,
                 "boots": it.boots, "view": serde_json::from_str::<Json>(&it.view).unwrap_or_default(),
+                "ready": readiness(it).map(|ready| ready.is_ok()), "not_ready_because": readiness(it).and_then(Result::err),
             }),
             Err(why) => json!({ "id": node.id.0, "address": node.address, "up": false, "why": why }),
         });
         println!("{:#}", json!({ "cluster": config.name, "nodes": nodes.collect::<Vec<_>>() }));
     } else {
         let width = config.nodes.iter().map(|node| node.address.len()).max().unwrap_or(0);
-        println!("node  {:width$}  role            term   commit  records  boots  voters", "address");
+        println!("node  {:width$}  role            term   commit  records  boots  ready  voters", "address");
         for (node, status) in nodes {
             let line = status.as_ref().map_or_else(
                 |why| format!("down: {why}"),
                 |it| {
                     let (role, term, commit) = (role(it), number(it.term), number(it.commit_index));
                     let voters = it.voters.iter().map(u32::to_string).collect::<Vec<_>>().join(",");
-                    format!("{role:<14} {term:>5} {commit:>8} {:>8} {:>6}  {voters}", it.records, it.boots)
+                    let ready = readiness(it).map_or("-", |ready| if ready.is_ok() { "yes" } else { "no" });
+                    format!(
+                        "{role:<14} {term:>5} {commit:>8} {:>8} {:>6}  {ready:<5}  {voters}",
+                        it.records, it.boots
+                    )
                 },
             );
             println!("{:<4}  {:width$}  {line}", node.id.to_string(), node.address);
         }
+        for status in statuses.iter().flatten() {
+            if let Some(Err(why)) = readiness(status) {
+                println!("n{} is not ready: {why}", status.id);
+            }
+        }
+    }
+    let up: Vec<_> = statuses.iter().flatten().collect();
+    if let Some(why) = outage(&up) {
+        eprintln!("the cluster takes no calls: {why}");
+        return Ok(Exit::Violated);
     }
     // A node that the others have removed may be down.
     let is_member = |id| {
@@ -245,6 +341,27 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         true => Exit::Violated,
         false => Exit::Holds,
     })
+}
+
+/// `None`: the node is of the first release, and does not say.
+fn readiness(status: &StatusResponse) -> Option<Result<(), &str>> {
+    match status.not_ready_because.as_str() {
+        _ if status.ready => Some(Ok(())),
+        "" => None,
+        why => Some(Err(why)),
+    }
+}
+
+/// Why these nodes, which are all that are up, take no calls. An algorithm needs a leader if its view has a field for one.
+fn outage(up: &[&StatusResponse]) -> Option<&'static str> {
+    let needs_leader = |it: &&StatusResponse| {
+        serde_json::from_str::<Json>(&it.view).is_ok_and(|view| view.get("leader").is_some())
+    };
+    if up.iter().any(needs_leader) && !up.iter().any(|it| it.leads) {
+        return Some("no node leads");
+    }
+    (!up.is_empty() && up.iter().all(|it| matches!(readiness(it), Some(Err(_)))))
+        .then_some("no node is ready")
 }
 
 /// The role as the algorithm's view has it.

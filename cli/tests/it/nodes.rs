@@ -15,6 +15,7 @@ use crate::{folder, stderr, stdout, synod};
 
 mod operator;
 mod spans;
+mod store;
 
 /// A folder with a `cluster.toml`.
 struct Cluster {

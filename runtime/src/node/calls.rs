@@ -10,11 +10,16 @@ use synod_runtime_driver::Context;
 use tokio::sync::oneshot;
 use tonic::Status;
 
-use crate::proto::Session;
+use crate::{
+    proto::Session,
+    store::{Reason, answers_a_read},
+};
 
 /// This number of calls may wait at one node. It has as many sessions for clients without one, and gives them out in turn.
-const MOST_CALLS: usize = 1_024;
-const PATIENCE: Duration = Duration::from_secs(10);
+pub(super) const MOST_CALLS: usize = 1_024;
+pub(super) const PATIENCE: Duration = Duration::from_secs(10);
+/// The node remembers the latest write of this many clients, and then starts over.
+const MOST_CLIENTS: usize = 1 << 16;
 
 /// A call on its way to the node.
 pub(super) struct Ask {
@@ -34,7 +39,14 @@ pub(super) struct Calls {
     pub(super) numbers: Range<u64>,
     slot: u32,
     waiting: HashMap<Caller, (Instant, Reply)>,
+    /// The number of each client's latest write that was answered here. The algorithms ignore an earlier one in silence.
+    latest: HashMap<ClientId, u64>,
     pub(super) answered: u64,
+}
+
+/// A session as the metadata of an error.
+pub(super) fn facts_of(session: Session) -> [(&'static str, String); 2] {
+    [("client", session.client.to_string()), ("number", session.number.to_string())]
 }
 
 fn session_of(caller: Caller) -> Session {
@@ -43,7 +55,7 @@ fn session_of(caller: Caller) -> Session {
 
 impl Calls {
     pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Calls {
-        Calls { id, disk, numbers, slot: 0, waiting: HashMap::new(), answered: 0 }
+        Calls { id, disk, numbers, slot: 0, waiting: HashMap::new(), latest: HashMap::new(), answered: 0 }
     }
 
     /// Makes a session that no other call has or had. Its client is one of a fixed set, so that the replicated table of sessions stays
@@ -69,6 +81,11 @@ impl Calls {
         let Session { client, number } = session.unwrap_or_else(|| self.open());
         let refusal = match number {
             0 => Status::invalid_argument("the calls of a session are numbered from 1"),
+            _ if self.latest.get(&ClientId(client)).is_some_and(|latest| *latest > number) => {
+                let why = "this session is outdated: its client has used a higher number, so the call takes no effect now, and the result \
+                           of an earlier try is forgotten. Make a new call with a new session";
+                Reason::SessionOutdated.status(why, facts_of(Session { client, number }))
+            }
             _ if self.waiting.len() >= MOST_CALLS => {
                 Status::resource_exhausted(format!("{MOST_CALLS} calls wait at this node; try again later"))
             }
@@ -86,6 +103,14 @@ impl Calls {
     }
 
     pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool {
+        // Reads leave no mark in the replicated sessions, so an earlier call is still answered after them.
+        if matches!(&answer, Answer::Done(json) if !answers_a_read(json)) {
+            if self.latest.len() == MOST_CLIENTS {
+                self.latest.clear();
+            }
+            let latest = self.latest.entry(caller.client).or_default();
+            *latest = caller.number.max(*latest);
+        }
         let Some((_, reply)) = self.waiting.remove(&caller) else { return false };
         self.answered += u64::from(matches!(answer, Answer::Done(_)));
         reply.send(Ok((session_of(caller), Some(answer)))).is_ok()

@@ -139,6 +139,11 @@ impl Known {
         Ok(())
     }
 
+    /// The peers whose latest known boot was of the first release.
+    pub(super) fn of_first_release(&self) -> Vec<u32> {
+        self.lock().folders.iter().filter(|(_, it)| it.stamp.is_none()).map(|(id, _)| *id).collect()
+    }
+
     /// The peer must have been admitted just now.
     pub(super) fn note_records(&self, from: u32, records: u64) {
         self.lock().folders.entry(from).and_modify(|known| known.records = known.records.max(records));

@@ -85,6 +85,7 @@ pub(super) fn serve(
         .max_concurrent_streams(STREAMS_PER_CONNECTION)
         .http2_keepalive_interval(Some(5 * PING_TIMEOUT))
         .http2_keepalive_timeout(Some(5 * PING_TIMEOUT))
+        .layer(super::services::Codes(()))
         .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MOST_ENVELOPE_BYTES))
         .add_service(InterceptedService::new(kv, is_meant.clone()))

@@ -35,6 +35,7 @@ impl EventLoop {
             calls_answered: self.outputs.calls.answered,
             messages_received: self.received,
             log_was_torn: facts.log_was_torn,
+            ..StatusResponse::default()
         }
     }
 

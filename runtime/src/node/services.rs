@@ -1,17 +1,31 @@
 //! The services of `proto/synod.proto`.
-use std::{collections::HashMap, sync::Arc};
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering::Relaxed},
+};
 
+use prost::Message;
+use serde_json::Value as Json;
 use synod_protocol::{Answer, NodeId};
 use synod_runtime_driver::Context;
 use tokio::sync::{mpsc, oneshot};
-use tonic::{Code, Request, Response, Status};
-use tonic_types::{ErrorDetails, StatusExt};
+use tonic::{Request, Response, Status};
 
-use super::{Facts, ask, calls::Ask, event_loop::Control};
+use super::{
+    Facts, ask,
+    calls::{Ask, facts_of},
+    event_loop::Control,
+    known::Known,
+};
 use crate::{
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
-    store::{self, key},
+    store::{self, Op, Reason},
 };
+
+mod codes;
+mod forward;
+pub(super) use codes::Codes;
+use forward::Forwarder;
 
 type Answered<T> = Result<Response<T>, Status>;
 
@@ -20,7 +34,55 @@ pub(super) struct Services {
     pub(super) facts: Arc<Facts>,
     pub(super) asks: mpsc::Sender<Ask>,
     pub(super) control: mpsc::UnboundedSender<Control>,
+    pub(super) shared: Arc<Shared>,
 }
+
+pub(super) struct Shared {
+    known: Known,
+    forwarder: Forwarder,
+    /// The algorithm took its last typed request inside `{"Command":…}`, so that form is tried first.
+    wraps: AtomicBool,
+}
+
+impl Shared {
+    pub(super) fn new(id: NodeId, known: Known) -> Arc<Shared> {
+        Arc::new(Shared { known, forwarder: Forwarder::new(id), wraps: false.into() })
+    }
+}
+
+/// Why this node has no result for a call.
+enum Unanswered {
+    Elsewhere(Session, Option<NodeId>),
+    Failed(Status),
+}
+
+impl From<Status> for Unanswered {
+    fn from(status: Status) -> Unanswered {
+        Unanswered::Failed(status)
+    }
+}
+
+/// A request that a follower can forward.
+trait Call: Message + 'static {
+    fn session(&self) -> Option<Session>;
+    fn set_session(&mut self, session: Session);
+}
+
+macro_rules! calls {
+    ($($request:ident)*) => {$(
+        impl Call for proto::$request {
+            fn session(&self) -> Option<Session> {
+                self.session
+            }
+
+            fn set_session(&mut self, session: Session) {
+                self.session = Some(session);
+            }
+        }
+    )*};
+}
+
+calls! { GetRequest PutRequest DeleteRequest CompareAndSetRequest ListRequest MembersRequest TransferRequest CallRequest }
 
 fn gone() -> Status {
     Status::unavailable("this node has shut down; ask another one")
@@ -37,130 +99,180 @@ impl Services {
         session: Option<Session>,
         parent: Option<Context>,
         request: String,
-    ) -> Result<String, Status> {
+    ) -> Result<String, Unanswered> {
         let (reply, answer) = oneshot::channel();
         let busy = |_| Status::resource_exhausted("this node cannot keep up; try again later");
         self.asks.try_send(Ask { session, request, parent, reply }).map_err(busy)?;
         match answer.await.map_err(|_| gone())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
-            (session, Some(Answer::Elsewhere(hint))) => Err(self.elsewhere(session, hint)),
+            (session, Some(Answer::Elsewhere(hint))) => Err(Unanswered::Elsewhere(session, hint)),
             (session, None) => {
                 let why = "the cluster has not answered in time; the call may still take effect, unless its client has used a higher number";
-                Err(with_info(Code::DeadlineExceeded, why, "NO_ANSWER", session, []))
+                Err(Reason::NoAnswer.status(why, facts_of(session)).into())
             }
         }
     }
 
-    fn elsewhere(&self, session: Session, hint: Option<NodeId>) -> Status {
-        let id = self.facts.id;
-        match hint.and_then(|leader| self.facts.config.member(leader)) {
-            Some(leader) => {
-                let why = format!("{id} does not lead; ask {} at {}", leader.id, leader.address);
-                let facts =
-                    [("leader_id", leader.id.0.to_string()), ("leader_address", leader.address.clone())];
-                with_info(Code::FailedPrecondition, &why, "NOT_LEADER", session, facts)
-            }
-            None => with_info(
-                Code::Unavailable,
-                &format!("{id} knows no leader that takes calls"),
-                "NOT_LEADER",
-                session,
-                [],
-            ),
-        }
-    }
-
-    async fn typed<T>(
+    /// Makes a call of the typed API, here or at the leader.
+    async fn typed<In: Call, Out: Message + Default + 'static>(
         &self,
-        of: &Request<T>,
-        session: Option<Session>,
-        request: store::Request<'_>,
-    ) -> Result<store::Response, Status> {
-        match self.json(session, parent(of), request.to_json()).await {
-            Err(status) if status.message().starts_with("this is no request") => {
-                let algorithm = &self.facts.algorithm;
-                Err(Status::unimplemented(format!(
-                    "{algorithm} has no such request; `synod call` makes those that it has"
-                )))
-            }
-            answer => store::Response::read(&answer?),
-        }
+        path: &'static str,
+        of: Request<In>,
+        request: fn(&In) -> store::Request<'_>,
+        response: fn(store::Response) -> Option<Out>,
+    ) -> Answered<Out> {
+        let answer = self.in_any_form(&of, request(of.get_ref())).await;
+        let read = |json: String| Ok(response(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
+        self.or_forward(answer.and_then(read), path, of).await
     }
 
-    async fn done<T>(
+    /// Offers the request in each of its forms, until the algorithm reads one.
+    async fn in_any_form(
         &self,
-        of: &Request<T>,
-        session: Option<Session>,
+        of: &Request<impl Call>,
         request: store::Request<'_>,
-    ) -> Answered<Done> {
-        match self.typed(of, session, request).await? {
-            store::Response::Done => Ok(Response::new(Done {})),
-            _ => Err(store::unexpected()),
+    ) -> Result<String, Unanswered> {
+        let mut next = Some(request);
+        if request.needs_names()
+            && let Err(not_upgraded) = self.check_upgraded().await
+        {
+            next = Some(request.by_number().ok_or(not_upgraded)?);
         }
+        let wraps = self.shared.wraps.load(Relaxed);
+        while let Some(request) = next {
+            for is_wrapped in [wraps, !wraps] {
+                match self.json(of.get_ref().session(), parent(of), request.to_json(is_wrapped)).await {
+                    Err(Unanswered::Failed(status)) if status.message().starts_with("this is no request") => {
+                    }
+                    answer => {
+                        self.shared.wraps.store(is_wrapped, Relaxed);
+                        return answer;
+                    }
+                }
+            }
+            next = request.by_number();
+        }
+        let why =
+            format!("{} has no such request; `synod call` makes those that it has", self.facts.algorithm);
+        Err(Status::unimplemented(why).into())
+    }
+
+    /// Fails while a member is of the first release. That node could not read a name in the log, and would stay behind.
+    async fn check_upgraded(&self) -> Result<(), Status> {
+        let mut old = self.shared.known.of_first_release();
+        old.retain(|id| self.facts.config.member(NodeId(*id)).is_some());
+        if old.is_empty() {
+            return Ok(());
+        }
+        // A node that Raft has removed stays in the config, and may never start again.
+        let status = ask(&self.control, Control::Status).await.ok_or_else(gone)?;
+        if serde_json::from_str::<Json>(&status.view).is_ok_and(|view| view["members"]["voters"].is_array()) {
+            old.retain(|id| status.voters.contains(id) || status.learners.contains(id));
+        }
+        let Some(old) = old.first() else { return Ok(()) };
+        let why = format!(
+            "n{old} was last seen with the first release, which has no such call; upgrade and start n{old}"
+        );
+        Err(Reason::NotUpgraded.status(why, [("node_id", old.to_string())]))
+    }
+
+    async fn or_forward<In: Call, Out: Message + Default + 'static>(
+        &self,
+        answer: Result<Out, Unanswered>,
+        path: &'static str,
+        mut request: Request<In>,
+    ) -> Answered<Out> {
+        let (session, hint) = match answer {
+            Ok(answer) => return Ok(Response::new(answer)),
+            Err(Unanswered::Failed(status)) => return Err(status),
+            Err(Unanswered::Elsewhere(session, hint)) => (session, hint),
+        };
+        let (id, config) = (self.facts.id, &self.facts.config);
+        let Some(leader) = hint.and_then(|leader| config.member(leader)) else {
+            return Err(
+                Reason::NoLeader.status(format!("{id} knows no leader that takes calls"), facts_of(session))
+            );
+        };
+        let (reason, why) = if forward::is_wanted(&request) {
+            request.get_mut().set_session(session);
+            // The box keeps the state of this rare path out of the future of every call.
+            match Box::pin(self.shared.forwarder.forward(config, leader.id, path, request)).await {
+                Ok(answer) => return answer,
+                Err(why) => {
+                    (Reason::NoLeader, format!("{id} does not lead, and cannot reach {}: {why}", leader.id))
+                }
+            }
+        } else {
+            (Reason::NotLeader, format!("{id} does not lead; ask {} at {}", leader.id, leader.address))
+        };
+        let facts = [("leader_id", leader.id.0.to_string()), ("leader_address", leader.address.clone())];
+        Err(reason.status(why, facts.into_iter().chain(facts_of(session))))
     }
 }
 
-fn with_info<const N: usize>(
-    code: Code,
-    why: &str,
-    reason: &str,
-    session: Session,
-    facts: [(&str, String); N],
-) -> Status {
-    let session = [("client", session.client.to_string()), ("number", session.number.to_string())];
-    let metadata: HashMap<_, _> =
-        facts.into_iter().chain(session).map(|(key, value)| (key.to_owned(), value)).collect();
-    Status::with_error_details(code, why, ErrorDetails::with_error_info(reason, "synod", metadata))
+fn named<'a>(name: &'a str, op: Op<'a>) -> store::Request<'a> {
+    store::Request::Named { name, op }
+}
+
+fn done(response: store::Response) -> Option<Done> {
+    matches!(response, store::Response::Done).then_some(Done {})
+}
+
+fn was_set(response: store::Response) -> Option<proto::CompareAndSetResponse> {
+    let store::Response::Set(was_set) = response else { return None };
+    Some(proto::CompareAndSetResponse { was_set })
+}
+
+fn value(response: store::Response) -> Option<proto::GetResponse> {
+    let store::Response::Value(value) = response else { return None };
+    Some(proto::GetResponse { value: store::text(value) })
+}
+
+fn page(response: store::Response) -> Option<proto::ListResponse> {
+    let store::Response::Page { names, more, unnamed } = response else { return None };
+    Some(proto::ListResponse { keys: names, more, unnamed })
 }
 
 #[tonic::async_trait]
 impl Kv for Services {
     async fn get(&self, request: Request<proto::GetRequest>) -> Answered<proto::GetResponse> {
-        let get = request.get_ref();
-        match self.typed(&request, get.session, store::Request::Get { key: key(&get.key) }).await? {
-            store::Response::Value(value) => {
-                Ok(Response::new(proto::GetResponse { value: store::text(value) }))
-            }
-            _ => Err(store::unexpected()),
-        }
+        self.typed("/synod.v1.Kv/Get", request, |it| named(&it.key, Op::Get), value).await
     }
 
     async fn put(&self, request: Request<proto::PutRequest>) -> Answered<Done> {
-        let put = request.get_ref();
-        self.done(&request, put.session, store::Request::Put { key: key(&put.key), value: &put.value }).await
+        self.typed("/synod.v1.Kv/Put", request, |it| named(&it.key, Op::Put(&it.value)), done).await
     }
 
     async fn append(&self, request: Request<proto::PutRequest>) -> Answered<Done> {
-        let append = request.get_ref();
-        self.done(
-            &request,
-            append.session,
-            store::Request::Append { key: key(&append.key), text: &append.value },
-        )
-        .await
+        self.typed("/synod.v1.Kv/Append", request, |it| named(&it.key, Op::Append(&it.value)), done).await
     }
 
     async fn delete(&self, request: Request<proto::DeleteRequest>) -> Answered<Done> {
-        let delete = request.get_ref();
-        self.done(&request, delete.session, store::Request::Delete { key: key(&delete.key) }).await
+        self.typed("/synod.v1.Kv/Delete", request, |it| named(&it.key, Op::Delete), done).await
     }
 
     async fn compare_and_set(
         &self,
         request: Request<proto::CompareAndSetRequest>,
     ) -> Answered<proto::CompareAndSetResponse> {
-        let cas = request.get_ref();
-        match self
-            .typed(
-                &request,
-                cas.session,
-                store::Request::Cas { key: key(&cas.key), from: &cas.expected, to: &cas.value },
-            )
-            .await?
-        {
-            store::Response::Set(was_set) => Ok(Response::new(proto::CompareAndSetResponse { was_set })),
-            _ => Err(store::unexpected()),
-        }
+        let cas: fn(&proto::CompareAndSetRequest) -> store::Request<'_> =
+            |it| named(&it.key, Op::Cas { from: Some(&it.expected), to: &it.value });
+        self.typed("/synod.v1.Kv/CompareAndSet", request, cas, was_set).await
+    }
+
+    async fn put_if_absent(
+        &self,
+        request: Request<proto::PutRequest>,
+    ) -> Answered<proto::CompareAndSetResponse> {
+        let cas: fn(&proto::PutRequest) -> store::Request<'_> =
+            |it| named(&it.key, Op::Cas { from: None, to: &it.value });
+        self.typed("/synod.v1.Kv/PutIfAbsent", request, cas, was_set).await
+    }
+
+    async fn list(&self, request: Request<proto::ListRequest>) -> Answered<proto::ListResponse> {
+        let list: fn(&proto::ListRequest) -> store::Request<'_> =
+            |it| store::Request::List { prefix: &it.prefix, after: it.after.as_deref(), limit: it.limit };
+        self.typed("/synod.v1.Kv/List", request, list, page).await
     }
 }
 
@@ -171,13 +283,14 @@ impl Admin for Services {
     }
 
     async fn members(&self, request: Request<proto::MembersRequest>) -> Answered<Done> {
-        let proto::MembersRequest { voters, learners, session } = request.get_ref();
-        self.done(&request, *session, store::Request::ChangeMembers { voters, learners }).await
+        let change: fn(&proto::MembersRequest) -> store::Request<'_> =
+            |it| store::Request::ChangeMembers { voters: &it.voters, learners: &it.learners };
+        self.typed("/synod.v1.Admin/Members", request, change, done).await
     }
 
     async fn transfer(&self, request: Request<proto::TransferRequest>) -> Answered<Done> {
-        let proto::TransferRequest { to, session } = *request.get_ref();
-        self.done(&request, session, store::Request::TransferLeadership(to)).await
+        self.typed("/synod.v1.Admin/Transfer", request, |it| store::Request::TransferLeadership(it.to), done)
+            .await
     }
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> Answered<proto::SnapshotResponse> {
@@ -196,8 +309,14 @@ impl Calls for Services {
     }
 
     async fn call(&self, request: Request<proto::CallRequest>) -> Answered<proto::CallResponse> {
-        let parent = parent(&request);
-        let proto::CallRequest { json, session } = request.into_inner();
-        self.json(session, parent, json).await.map(|json| Response::new(proto::CallResponse { json }))
+        let proto::CallRequest { json, session } = request.get_ref();
+        if let Err(not_upgraded) = self.check_upgraded().await
+            && store::is_named(json)
+        {
+            return Err(not_upgraded);
+        }
+        let answer = self.json(*session, parent(&request), json.clone()).await;
+        self.or_forward(answer.map(|json| proto::CallResponse { json }), "/synod.v1.Calls/Call", request)
+            .await
     }
 }

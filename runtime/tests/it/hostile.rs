@@ -102,7 +102,7 @@ fn a_client_is_told_the_leader_or_what_is_wrong_with_its_call() {
             ("NOT_LEADER", &config.nodes[1].address)
         );
         assert_eq!(call("[".into()).await.code(), Code::InvalidArgument);
-        assert_eq!(call("1".repeat(2 << 20)).await.code(), Code::OutOfRange);
+        assert_eq!(call("1".repeat(2 << 20)).await.code(), Code::ResourceExhausted);
         let put = KvClient::new(channel(&config, None)).put(PutRequest::default()).await;
         assert_eq!(put.expect_err("there is no store").code(), Code::Unimplemented);
     });

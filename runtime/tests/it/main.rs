@@ -6,6 +6,7 @@ mod merge;
 mod config;
 mod served;
 mod hostile;
+mod calls;
 
 use std::{fs, path::PathBuf};
 

@@ -1,0 +1,157 @@
+//! `synod kv` and `synod call` against real nodes.
+use std::{
+    fs,
+    path::Path,
+    time::{Duration, Instant},
+};
+
+use synod_runtime::{CallError, Client, Config, Operation};
+
+use super::{Cluster, Running};
+use crate::{stderr, stdout, synod};
+
+/// Only a test that fails waits so long.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+impl Cluster {
+    fn start_as(&self, algorithm: &str, id: u16) -> Running {
+        self.start_after(&format!("exec \"$0\" node {algorithm} --id {id}"), "")
+    }
+
+    fn surround_config(&self, before: &str, after: &str) {
+        let path = self.folder.join("cluster.toml");
+        let text = fs::read_to_string(&path).expect("it is there");
+        fs::write(path, format!("{before}\n{text}{after}\n")).expect("it is written");
+    }
+
+    /// Runs the line until it ends with this code, and returns all that it prints. Any other code that is not in `passing` fails the test.
+    fn until(&self, line: &str, code: i32, passing: &[i32]) -> String {
+        let began = Instant::now();
+        loop {
+            let output = synod(&self.folder, line);
+            if output.status.code() == Some(code) {
+                return stdout(&output) + &stderr(&output);
+            }
+            let passes = output.status.code().is_some_and(|code| passing.contains(&code));
+            assert!(passes && began.elapsed() < PATIENCE, "{line}: {output:?}");
+        }
+    }
+
+    /// On a busy machine a node may not be reached in time. The call was not made then, and is safe to make again.
+    fn at(&self, id: u16, line: &str, code: i32) -> String {
+        self.until(&format!("{line} --node {id} --timeout 60s"), code, &[10])
+    }
+
+    /// Each of these nodes takes each kind of call, so at least one of them must pass it on.
+    fn serves_the_store_at(&self, nodes: &[u16]) {
+        for id in nodes {
+            let prints = |line: &str| self.at(*id, &format!("kv {line}"), 0);
+            for line in
+                ["put é/1 a", "append é/1 b", "cas é/1 ab c", "cas é/2 --absent d", "put 10 e", "put 9 f"]
+            {
+                assert_eq!(prints(line), "OK\n", "{line}");
+            }
+            assert!(self.at(*id, "kv cas é/2 --absent x", 1).contains("holds a value"));
+            assert_eq!(prints("get é/1"), "c\n");
+            assert_eq!(prints("list"), "10\n9\né/1\né/2\n");
+            assert_eq!(prints("delete é/2"), "OK\n");
+            assert_eq!(prints("list é --json"), "\"é/1\"\n");
+        }
+    }
+}
+
+#[test]
+fn any_node_of_raft_serves_the_store_over_tls() {
+    let cluster = Cluster::new("store-raft", 3);
+    cluster.surround_config("certs = \"certs\"", "[settings]\nelection_timeout = \"500ms..1s\"");
+    assert!(synod(&cluster.folder, "certs").status.success());
+    let first = cluster.start("--id 1");
+    assert!(cluster.until("admin status", 1, &[10]).contains("no node leads"));
+    cluster.refuses("kv get a --node 2 --timeout 200ms", 10, "no node is reached");
+    let _nodes = [first, cluster.start("--id 2"), cluster.start("--id 3")];
+    cluster.serves_the_store_at(&[1, 2]);
+    for id in [2, 3] {
+        assert_eq!(cluster.at(id, r#"call {"get":{"key":10}}"#, 0), "{\"value\":\"e\"}\n");
+    }
+    cluster.until("admin status", 0, &[1, 10]);
+    cluster.refuses("kv get a --node 4", 2, "its ids are 1 to 3");
+    cluster.refuses("kv cas a b", 2, "--absent");
+}
+
+#[cfg(feature = "algorithms")]
+#[test]
+fn multi_paxos_and_chains_serve_the_store() {
+    let calm = "[settings]\ndetection_interval = \"2s\"";
+    for (algorithm, settings) in [("multipaxos", ""), ("craq", calm)] {
+        let cluster = Cluster::new(&format!("store-{algorithm}"), 3);
+        cluster.surround_config("", settings);
+        let _nodes = [1, 2, 3].map(|id| cluster.start_as(algorithm, id));
+        cluster.serves_the_store_at(&[1, 2]);
+    }
+}
+
+#[test]
+fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
+    let cluster = Cluster::new("store-limits", 1);
+    let node = cluster.start_as("raft", 1);
+    let config = Config::read(&cluster.folder.join("cluster.toml")).expect("it is a config");
+    let mut client = Client::new(&config).expect("a client");
+    let mut append = |key: &str, length| {
+        client.call(&Operation::Append { key: key.into(), value: "v".repeat(length) }, PATIENCE)
+    };
+    let keys = ["a", "b", "c", "d", "e"].map(|letter| letter.repeat(40_000));
+    for key in &keys {
+        append(key, 1).expect("it fits");
+    }
+    for _ in 0..4 {
+        append("long", 1_000_000).expect("it fits");
+    }
+    for (length, said) in [(1, "past 4000000 bytes"), (2 << 20, "the request is too long")] {
+        let refused = append("long", length);
+        assert!(matches!(&refused, Err(CallError::Refused(why)) if why.contains(said)), "{refused:?}");
+    }
+    cluster.prints("kv delete long");
+    cluster.prints("admin snapshot 1");
+    drop(node);
+    let _node = cluster.start("--id 1");
+    assert!(cluster.prints("kv list").lines().eq(&keys));
+}
+
+/// The folders are of the first release, so n1 and n2 know n3 as a node of that release until it starts.
+#[test]
+fn names_are_stored_once_all_members_are_upgraded() {
+    let cluster = Cluster::new("store-upgrade", 3);
+    let config = fs::read_to_string(cluster.folder.join("cluster.toml")).expect("it is there");
+    fs::write(cluster.folder.join("cluster.toml"), config.replace("\"test\"", "\"compat-raft\""))
+        .expect("it is written");
+    for node in ["n1", "n2", "n3"] {
+        let (old, copy) = (
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data-folders/raft"),
+            cluster.folder.join(node),
+        );
+        fs::create_dir(&copy).expect("it is made");
+        for file in fs::read_dir(old.join(node)).expect("it is there").flatten() {
+            fs::copy(file.path(), copy.join(file.file_name())).expect("it is copied");
+        }
+    }
+    let _upgraded = [1, 2].map(|id| cluster.start(&format!("--id {id}")));
+    cluster.prints("kv put during a");
+    for line in ["kv list", "kv cas lock --absent me", r#"call {"named":{"name":"a","op":"delete"}}"#] {
+        cluster.refuses(line, 2, "was last seen with the first release");
+    }
+
+    let _last = cluster.start("--id 3");
+    for id in 1..=3 {
+        cluster.until(&format!("kv list --node {id}"), 0, &[2, 3, 10]);
+    }
+    let list = || {
+        let output = synod(&cluster.folder, "kv list during --timeout 60s");
+        let unnamed = stderr(&output).split([' ', '.']).find_map(|word| word.parse::<u64>().ok());
+        (stdout(&output), unnamed.expect("the old keys have no names"))
+    };
+    let (listed, unnamed) = list();
+    assert_eq!(listed, "");
+    cluster.prints("kv append during b");
+    assert_eq!(list(), ("during\n".to_owned(), unnamed - 1));
+    assert_eq!(cluster.prints("kv get during"), "ab\n");
+}

@@ -1,0 +1,137 @@
+//! Corrects two status codes in which tonic departs from gRPC's table: CANCELLED for a deadline that has passed, and OUT_OF_RANGE for a
+//! request that is too long.
+use std::{
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use tokio::time::{Instant, timeout_at};
+use tonic::{
+    Code, Status,
+    codegen::{BoxFuture, Service, http},
+};
+
+use crate::store::Reason;
+
+pub(super) const TIMEOUT: &str = "grpc-timeout";
+
+/// The moment at which a call's `grpc-timeout` has passed. It is in the request's extensions.
+#[derive(Clone, Copy)]
+pub(super) struct Deadline(pub(super) Instant);
+
+/// `Codes(())` is a layer for the whole server. There it starts its timer before tonic does, and is polled first, so it always wins.
+#[derive(Clone)]
+pub(in crate::node) struct Codes<S>(pub(in crate::node) S);
+
+impl<S> tower_layer::Layer<S> for Codes<()> {
+    type Service = Codes<S>;
+
+    fn layer(&self, inner: S) -> Codes<S> {
+        Codes(inner)
+    }
+}
+
+impl<S, In, Out> Service<http::Request<In>> for Codes<S>
+where
+    S: Service<http::Request<In>, Response = http::Response<Out>, Future: Send + 'static>,
+    Out: Default,
+{
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = BoxFuture<S::Response, S::Error>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.0.poll_ready(context)
+    }
+
+    fn call(&mut self, mut request: http::Request<In>) -> Self::Future {
+        let timeout = request.headers().get(TIMEOUT).and_then(|value| timeout(value.to_str().ok()?));
+        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        if let Some(deadline) = deadline {
+            request.extensions_mut().insert(Deadline(deadline));
+        }
+        let answer = self.0.call(request);
+        Box::pin(async move {
+            let response = match deadline {
+                None => answer.await?,
+                Some(deadline) => match timeout_at(deadline, answer).await {
+                    Ok(response) => response?,
+                    Err(_) => {
+                        let why = "the call's deadline has passed; the call may still take effect";
+                        return Ok(Reason::NoAnswer.status(why, []).into_http());
+                    }
+                },
+            };
+            // No service of a node answers OUT_OF_RANGE by itself.
+            Ok(match Status::from_header_map(response.headers()) {
+                Some(status) if status.code() == Code::OutOfRange => {
+                    let why = status
+                        .message()
+                        .replace("Error, decoded message length too large", "the request is too long");
+                    Reason::RequestTooLong.status(why, []).into_http()
+                }
+                _ => response,
+            })
+        })
+    }
+}
+
+/// Reads a `grpc-timeout`: up to eight digits and a unit.
+fn timeout(text: &str) -> Option<Duration> {
+    let (digits, unit) = text.split_at_checked(text.len().checked_sub(1).filter(|digits| *digits <= 8)?)?;
+    let unit = match unit {
+        "H" => Duration::from_secs(3_600),
+        "M" => Duration::from_secs(60),
+        "S" => Duration::from_secs(1),
+        "m" => Duration::from_millis(1),
+        "u" => Duration::from_micros(1),
+        "n" => Duration::from_nanos(1),
+        _ => return None,
+    };
+    Some(unit * digits.parse().ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Silent;
+
+    impl Service<http::Request<()>> for Silent {
+        type Response = http::Response<()>;
+        type Error = ();
+        type Future = std::future::Pending<Result<Self::Response, ()>>;
+
+        fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), ()>> {
+            Poll::Ready(Ok(()))
+        }
+
+        fn call(&mut self, _: http::Request<()>) -> Self::Future {
+            std::future::pending()
+        }
+    }
+
+    #[test]
+    fn a_deadline_that_passes_is_exceeded() {
+        let request = http::Request::builder().header(TIMEOUT, "1m").body(()).expect("a request");
+        let call = async { tokio::time::timeout(Duration::from_secs(60), Codes(Silent).call(request)).await };
+        let response =
+            crate::runtime().expect("a runtime").block_on(call).expect("it ends").expect("it is answered");
+        assert_eq!(
+            Status::from_header_map(response.headers()).map(|it| it.code()),
+            Some(Code::DeadlineExceeded)
+        );
+    }
+
+    #[test]
+    fn a_timeout_has_digits_and_a_unit() {
+        for (text, micros) in
+            [("2H", 7_200_000_000), ("1M", 60_000_000), ("100m", 100_000), ("99999000n", 99_999)]
+        {
+            assert_eq!(timeout(text), Some(Duration::from_micros(micros)));
+        }
+        for text in ["", "S", "10", "1s", "-1S", "123456789S"] {
+            assert_eq!(timeout(text), None, "{text}");
+        }
+    }
+}

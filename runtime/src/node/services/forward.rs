@@ -1,0 +1,137 @@
+//! A follower hands a client's call to the leader, over a connection of its own.
+//!
+//! The forwarded call says `synod-forward: never`, so it makes one hop at most. It has the session that the follower saw or gave out, so
+//! it takes effect once.
+use std::{collections::HashMap, error::Error as _, sync::Mutex, time::Duration};
+
+use prost::Message;
+use synod_protocol::NodeId;
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, timeout},
+};
+use tonic::{
+    Request, Response, Status, client::Grpc, codegen::http::uri::PathAndQuery, metadata::MetadataValue,
+    transport::Channel,
+};
+use tonic_prost::ProstCodec;
+
+use super::codes::Deadline;
+use crate::{
+    Config,
+    client::{CLUSTER, FORWARD, NEVER},
+    error::reason,
+    node::calls::{MOST_CALLS, PATIENCE},
+    tls::{self, Tls},
+};
+
+/// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
+const GRACE: Duration = Duration::from_millis(100);
+const TRACE_HEADERS: [&str; 3] = ["traceparent", "tracestate", "baggage"];
+
+pub(super) struct Forwarder {
+    id: NodeId,
+    /// The channels, by their addresses.
+    channels: Mutex<HashMap<String, Channel>>,
+    places: Semaphore,
+}
+
+pub(super) fn is_wanted<T>(request: &Request<T>) -> bool {
+    request.metadata().get(FORWARD).is_none_or(|value| value != NEVER)
+}
+
+impl Forwarder {
+    pub(super) fn new(id: NodeId) -> Forwarder {
+        Forwarder { id, channels: Mutex::default(), places: Semaphore::new(MOST_CALLS) }
+    }
+
+    /// Returns the leader's answer, or why there is none.
+    pub(super) async fn forward<In: Message + 'static, Out: Message + Default + 'static>(
+        &self,
+        config: &Config,
+        leader: NodeId,
+        path: &'static str,
+        request: Request<In>,
+    ) -> Result<Result<Response<Out>, Status>, String> {
+        let _place = self.places.try_acquire().map_err(|_| format!("{MOST_CALLS} forwarded calls wait"))?;
+        let route = config.member(self.id).and_then(|own| own.routes.get(&leader));
+        let address = route.or(config.member(leader).map(|it| &it.address)).ok_or("it has no address")?;
+        let mut grpc =
+            Grpc::new(self.channel(config, leader, address)?).max_decoding_message_size(usize::MAX);
+        let (request, path) = (onward(request, &config.name), PathAndQuery::from_static(path));
+        let call = async {
+            grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
+            grpc.unary(request, path, ProstCodec::default()).await
+        };
+        // The leader's own headers describe another HTTP response, so only the content is passed on.
+        let why = match timeout(PATIENCE + 10 * GRACE, call).await {
+            Ok(Ok(response)) => return Ok(Ok(Response::new(response.into_inner()))),
+            Ok(Err(status)) if status.source().is_none() => {
+                return Ok(Err(Status::with_details(
+                    status.code(),
+                    status.message(),
+                    status.details().to_vec().into(),
+                )));
+            }
+            Ok(Err(status)) => reason(&status),
+            Err(_) => "it does not answer".to_owned(),
+        };
+        self.channels.lock().expect("one thread has the lock").remove(address);
+        Err(why)
+    }
+
+    /// A channel that has failed is made anew, with the certificates that are on the disk then.
+    fn channel(&self, config: &Config, leader: NodeId, address: &str) -> Result<Channel, String> {
+        let mut channels = self.channels.lock().expect("one thread has the lock");
+        if !channels.contains_key(address) {
+            let endpoint = Tls::of_node(config, self.id)
+                .and_then(|tls| tls::endpoint(config, tls.as_ref(), leader, address))
+                .map_err(|error| error.to_string())?;
+            channels.insert(address.to_owned(), endpoint.connect_lazy());
+        }
+        Ok(channels[address].clone())
+    }
+}
+
+fn onward<T>(request: Request<T>, cluster: &str) -> Request<T> {
+    let (theirs, extensions, message) = request.into_parts();
+    let mut request = Request::new(message);
+    if let Some(Deadline(deadline)) = extensions.get() {
+        request.set_timeout(deadline.saturating_duration_since(Instant::now()).min(PATIENCE) + GRACE);
+    }
+    let ours = request.metadata_mut();
+    ours.insert(FORWARD, MetadataValue::from_static(NEVER));
+    if let Ok(cluster) = cluster.parse() {
+        ours.insert(CLUSTER, cluster);
+    }
+    for name in TRACE_HEADERS {
+        for value in theirs.get_all(name).iter() {
+            ours.append(name, value.clone());
+        }
+    }
+    request
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::services::codes::TIMEOUT;
+
+    #[test]
+    fn a_forwarded_call_keeps_its_trace_and_deadline_and_goes_no_further() {
+        let mut request = Request::new(());
+        for name in ["traceparent", "tracestate", "baggage", "baggage", "authorization"] {
+            request.metadata_mut().append(name, MetadataValue::from_static("x"));
+        }
+        request.extensions_mut().insert(Deadline(Instant::now()));
+        assert!(is_wanted(&request));
+        let request = onward(request, "demo");
+        assert!(!is_wanted(&request));
+        let count = |name| request.metadata().get_all(name).iter().count();
+        assert_eq!(
+            ["traceparent", "tracestate", "baggage", "authorization", CLUSTER].map(count),
+            [1, 1, 2, 0, 1]
+        );
+        assert_eq!(request.metadata().get(TIMEOUT).expect("it has one"), "100000u");
+    }
+}

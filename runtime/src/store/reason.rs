@@ -1,0 +1,52 @@
+//! The reasons that errors carry in their `google.rpc.ErrorInfo`, and the status code of each.
+use std::collections::HashMap;
+
+use tonic::{Code, Status};
+use tonic_types::{ErrorDetails, StatusExt};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reason {
+    /// The node knows a leader, and the client is to go there.
+    NotLeader,
+    /// The node knows no leader, or cannot reach it.
+    NoLeader,
+    NoAnswer,
+    SessionOutdated,
+    SessionExpired,
+    RequestTooLong,
+    StoreFull,
+    ValueTooLong,
+    KeyCollides,
+    NotUpgraded,
+}
+
+const ALL: [(Reason, &str, Code); 10] = [
+    (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
+    (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
+    (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
+    (Reason::SessionOutdated, "SESSION_OUTDATED", Code::FailedPrecondition),
+    (Reason::SessionExpired, "SESSION_EXPIRED", Code::Aborted),
+    (Reason::RequestTooLong, "REQUEST_TOO_LONG", Code::ResourceExhausted),
+    (Reason::StoreFull, "STORE_FULL", Code::ResourceExhausted),
+    (Reason::ValueTooLong, "VALUE_TOO_LONG", Code::ResourceExhausted),
+    (Reason::KeyCollides, "KEY_COLLIDES", Code::AlreadyExists),
+    (Reason::NotUpgraded, "NOT_UPGRADED", Code::FailedPrecondition),
+];
+
+impl Reason {
+    pub(crate) fn status(
+        self,
+        why: impl Into<String>,
+        facts: impl IntoIterator<Item = (&'static str, String)>,
+    ) -> Status {
+        let (_, name, code) = ALL.into_iter().find(|(reason, ..)| *reason == self).expect("all are listed");
+        let facts: HashMap<_, _> = facts.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+        Status::with_error_details(code, why, ErrorDetails::with_error_info(name, "synod", facts))
+    }
+
+    pub(crate) fn of(status: &Status) -> Option<Reason> {
+        let info = status.get_details_error_info()?;
+        let found = ALL.into_iter().find(|(_, name, code)| *name == info.reason && *code == status.code());
+        found.map(|(reason, ..)| reason)
+    }
+}

@@ -1,0 +1,96 @@
+//! What becomes of a call that its node cannot answer. The tests play n2, to which the node sends a client who asks for 0.
+use synod_runtime::proto::{
+    CallRequest, CallResponse, OpenRequest, Session,
+    calls_client::CallsClient,
+    calls_server::{Calls, CallsServer},
+};
+use tonic::{
+    Code, Request, Response, Status,
+    transport::{Server, server::TcpIncoming},
+};
+use tonic_types::StatusExt;
+
+use crate::served::{channel, config, started};
+
+/// A leader that answers with what it has got.
+struct Echo;
+
+#[tonic::async_trait]
+impl Calls for Echo {
+    async fn open(&self, _: Request<OpenRequest>) -> Result<Response<Session>, Status> {
+        Err(Status::unimplemented("a forwarded call has its session"))
+    }
+
+    async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
+        let has = |name| request.metadata().get(name).and_then(|value| value.to_str().ok()).unwrap_or("-");
+        let Session { client, number } = request.get_ref().session.ok_or(Status::internal("no session"))?;
+        if number == 2 {
+            return Err(Status::aborted("the leader says no"));
+        }
+        let json = format!(
+            "{client} {number} {} {} {}",
+            has("synod-forward"),
+            has("tracestate"),
+            has("grpc-timeout")
+        );
+        Ok(Response::new(CallResponse { json }))
+    }
+}
+
+fn run<T>(future: impl Future<Output = T>) -> T {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(future)
+}
+
+fn request(
+    json: &str,
+    session: Option<(u32, u64)>,
+    metadata: &[(&'static str, &str)],
+) -> Request<CallRequest> {
+    let session = session.map(|(client, number)| Session { client, number });
+    let mut request = Request::new(CallRequest { json: json.into(), session });
+    for (name, value) in metadata {
+        request.metadata_mut().insert(*name, value.parse().expect("it is ASCII"));
+    }
+    request
+}
+
+fn told(status: Status) -> (Code, String) {
+    (status.code(), status.get_details_error_info().map(|info| info.reason).unwrap_or_default())
+}
+
+#[test]
+fn a_follower_forwards_a_call_once() {
+    let config = config("forward", false);
+    started(&config);
+    run(async {
+        let mut calls = CallsClient::new(channel(&config, None));
+        let mut call = async |session, metadata: &[_]| {
+            calls.call(request("0", session, metadata)).await.map(|it| it.into_inner().json).map_err(told)
+        };
+        assert_eq!(call(None, &[]).await, Err((Code::Unavailable, "NOT_LEADER".into())));
+
+        let port =
+            TcpIncoming::bind(config.nodes[1].address.parse().expect("an address")).expect("it is free");
+        tokio::spawn(Server::builder().add_service(CallsServer::new(Echo)).serve_with_incoming(port));
+        let answer = call(Some((7, 1)), &[("tracestate", "a=b"), ("grpc-timeout", "1H")]).await;
+        assert_eq!(answer.as_deref(), Ok("7 1 never a=b 10100000u"));
+        assert_eq!(call(Some((7, 2)), &[]).await, Err((Code::Aborted, String::new())));
+        assert!(call(None, &[]).await.is_ok(), "the call has the session that the follower gave it");
+        let redirected = call(None, &[("synod-forward", "never")]).await;
+        assert_eq!(redirected, Err((Code::FailedPrecondition, "NOT_LEADER".into())));
+    });
+}
+
+#[test]
+fn an_outdated_session_is_refused_at_once() {
+    let config = config("outdated", false);
+    started(&config);
+    run(async {
+        let mut calls = CallsClient::new(channel(&config, None));
+        for session in [(7, 2), (7, 2), (8, 1)] {
+            calls.call(request("1", Some(session), &[])).await.expect("it is answered");
+        }
+        let outdated = calls.call(request("1", Some((7, 1)), &[])).await.expect_err("it is refused");
+        assert_eq!(told(outdated), (Code::FailedPrecondition, "SESSION_OUTDATED".into()));
+    });
+}
