@@ -43,6 +43,16 @@ pub struct Member {
     pub routes: BTreeMap<NodeId, String>,
 }
 
+/// All that a config file says, and where it is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ConfigFile {
+    pub path: PathBuf,
+    pub config: Config,
+    /// A node with an empty folder waits for all first members before the cluster begins.
+    pub begin_with_all: bool,
+}
+
 /// The place is the file, and the line if one is to blame.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{place}: {why}")]
@@ -59,6 +69,8 @@ struct Written {
     certs: Option<Spanned<PathBuf>>,
     #[serde(default)]
     plaintext: bool,
+    #[serde(default)]
+    begin_with_all: bool,
     #[serde(default)]
     node: Vec<WrittenNode>,
     #[serde(default)]
@@ -80,12 +92,12 @@ struct WrittenNode {
 /// An error at an offset of the text.
 type Misfit = (usize, String);
 
-impl Config {
+impl ConfigFile {
     /// Paths in the file count from its folder.
     ///
     /// # Errors
     /// The file cannot be read, or describes no cluster.
-    pub fn read(path: &Path) -> Result<Config, ConfigError> {
+    pub fn read(path: &Path) -> Result<ConfigFile, ConfigError> {
         let whole = |why| ConfigError { place: path.display().to_string(), why };
         let mut bytes = Vec::new();
         let read = File::open(path).and_then(|file| file.take(MOST_BYTES + 1).read_to_end(&mut bytes));
@@ -93,24 +105,40 @@ impl Config {
         if bytes.len() as u64 > MOST_BYTES {
             return Err(whole("it has more than 1 MiB, and is no config of a cluster".into()));
         }
-        Config::parse(&text_of(&bytes), path)
+        ConfigFile::parse(&text_of(&bytes), path)
+    }
+
+    fn parse(text: &str, path: &Path) -> Result<ConfigFile, ConfigError> {
+        let misread =
+            |error: toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
+        let written = toml::from_str::<Written>(text).map_err(misread);
+        let checked = |written: Written| {
+            let begin_with_all = written.begin_with_all;
+            let config = written.checked(path.parent().unwrap_or(Path::new("")))?;
+            Ok(ConfigFile { path: path.to_owned(), config, begin_with_all })
+        };
+        written.and_then(checked).map_err(|(at, why)| {
+            let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
+            let has_backslash = text.lines().nth(line - 1).is_some_and(|line| line.contains('\\'));
+            let hint = if has_backslash { "; write a path with backslashes in 'single quotes'" } else { "" };
+            ConfigError { place: format!("{}, line {line}", path.display()), why: why + hint }
+        })
+    }
+}
+
+impl Config {
+    /// Paths in the file count from its folder.
+    ///
+    /// # Errors
+    /// The file cannot be read, or describes no cluster.
+    pub fn read(path: &Path) -> Result<Config, ConfigError> {
+        ConfigFile::read(path).map(|file| file.config)
     }
 
     /// # Errors
     /// The text describes no cluster.
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
-        let misread =
-            |error: toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
-        let written = toml::from_str::<Written>(text).map_err(misread);
-        written.and_then(|written| written.checked(path.parent().unwrap_or(Path::new("")))).map_err(
-            |(at, why)| {
-                let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
-                let has_backslash = text.lines().nth(line - 1).is_some_and(|line| line.contains('\\'));
-                let hint =
-                    if has_backslash { "; write a path with backslashes in 'single quotes'" } else { "" };
-                ConfigError { place: format!("{}, line {line}", path.display()), why: why + hint }
-            },
-        )
+        ConfigFile::parse(text, path).map(|file| file.config)
     }
 
     pub fn member(&self, id: NodeId) -> Option<&Member> {

@@ -4,14 +4,14 @@
 //! faults. All of these block: each has a tokio runtime inside. The node itself is behind [`synod_runtime_driver::Machine`], so nothing
 //! here is compiled for a particular algorithm.
 pub mod config;
-pub use config::{Config, ConfigError, Member};
+pub use config::{Config, ConfigError, ConfigFile, Member};
 
 mod error;
 pub use error::Error;
 pub use synod_runtime_log::LogError;
 
 mod node;
-pub use node::{Booting, NodeOptions, next_disk, serve};
+pub use node::{Booting, NodeOptions, next_disk, serve, serve_file};
 pub mod metrics;
 
 mod tls;

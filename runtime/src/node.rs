@@ -19,7 +19,7 @@ use synod_runtime_driver::{Boot, Life, Recorder, Unbooted};
 use synod_runtime_log::{Folder, Forgetful, LogError, Opened, OsFolder};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::{Config, Error, metrics::Metric, tls::Tls};
+use crate::{Config, ConfigFile, Error, metrics::Metric, tls::Tls};
 
 mod start;
 mod members;
@@ -33,6 +33,12 @@ mod outbound;
 mod listener;
 mod services;
 mod report;
+mod places;
+mod gate;
+mod readiness;
+mod health;
+mod hand_over;
+mod reload;
 
 #[cfg(unix)]
 pub(crate) use known::is_known_to_all;
@@ -40,6 +46,8 @@ pub use known::next_disk;
 
 use event_loop::{Control, EventLoop, Inputs, Outputs};
 use members::FirstMembers;
+use places::Places;
+use reload::Latest;
 use start::{Start, Started};
 
 /// The queues from the sockets to the node hold so many inputs each. When they are full, the sockets are not read.
@@ -70,7 +78,10 @@ pub type Booting = Box<dyn Unbooted>;
 
 /// The facts about a node that never change while it runs.
 struct Facts {
+    /// The config at the start. `latest` has the addresses of today.
     config: Config,
+    latest: Latest,
+    places: Arc<Places>,
     id: NodeId,
     algorithm: String,
     node_config: Json,
@@ -84,17 +95,29 @@ fn life(disk: u64, boots: u64) -> u64 {
     (disk << 20).wrapping_add(boots)
 }
 
-/// Runs the node until SIGTERM or SIGINT.
+/// Runs the node until SIGTERM or SIGINT. It reads its certificates again when they change.
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
-pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error> {
+pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
+    run(options, booting, None)
+}
+
+/// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
+///
+/// # Errors
+/// The node cannot start, or its disk fails.
+pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
+    run(options, booting, Some(file))
+}
+
+fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>) -> Result<(), Error> {
     let meter = options.meter.take();
     let NodeOptions { config, id, algorithm, node_config, .. } = &options;
     let unknown =
         || Error::Setup(format!("the config has no node {}: its ids are 1 to {}", id.0, config.nodes.len()));
     let (id, member) = (*id, config.member(*id).ok_or_else(unknown)?);
-    let tls = Tls::of_node(config, id)?;
+    let latest = Latest::watch(id, config, Tls::of_node(config, id)?, file.clone())?;
     let runtime = crate::runtime()?;
     let _inside = runtime.enter();
     let (control, controls) = mpsc::unbounded_channel();
@@ -115,8 +138,10 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
     let (cluster, algorithm) = (config.name.clone(), algorithm.clone());
     let (data, members) = (&member.data, FirstMembers::of(&options));
     let known = known::Known::read(data)?;
-    let greet =
-        &|greeting: &_, patience| runtime.block_on(outbound::greet(config, tls.as_ref(), greeting, patience));
+    let greet = &|greeting: &_, patience| {
+        let now = latest.get();
+        runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, patience))
+    };
     let start = Start { options: &options, data, folder, segment_bytes, members: &members, greet };
     let Started { opened, meta, greeting, numbers } = start.open(&mut *booting)?;
     let Opened { log, identity, snapshot_bytes, was_torn } = opened;
@@ -136,6 +161,8 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
 
     let facts = Arc::new(Facts {
         config: config.clone(),
+        latest: latest.clone(),
+        places: Places::new(places::MOST_CLIENTS, config.nodes.len() - 1),
         id,
         algorithm,
         node_config,
@@ -143,8 +170,9 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
         boots,
         log_was_torn: was_torn,
     });
-    let peers = outbound::Peers::start(config, tls.as_ref(), &greeting, &control)?;
-    let mut outputs = Outputs { calls: calls::Calls::new(id, disk, numbers), peers };
+    let peers = outbound::Peers::start(&latest, &greeting, &control)?;
+    let mut outputs =
+        Outputs { calls: calls::Calls::new(id, disk, numbers), peers, burst: gate::Burst::new() };
     let seed = RandomState::new().hash_one(life);
     let machine =
         booting.boot(Boot { id, life, disk, records, seed, recorder: recorder.transpose()? }, &mut outputs);
@@ -159,9 +187,9 @@ pub fn serve(mut options: NodeOptions, mut booting: Booting) -> Result<(), Error
     };
     let shared = services::Shared::new(id, known.clone());
     let client_services = services::Services { facts: facts.clone(), asks, control: control.clone(), shared };
-    let health = listener::serve(listener, tls, peer_service, client_services)?;
+    let health = listener::serve(listener, peer_service, client_services)?;
     if let Some(listener) = metrics_listener {
-        listener::serve_metrics(listener, control.clone());
+        listener::serve_pages(listener, control.clone());
     }
     if let Some((interval, mut meter)) = meter {
         let control = control.clone();

@@ -1,5 +1,10 @@
 //! Mutual TLS: both ends of a connection show a certificate of the cluster's authority, and a node's has its name.
-use std::{fs, path::Path, sync::Arc, time::Duration};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 use synod_protocol::NodeId;
 use tokio_rustls::{
@@ -7,7 +12,7 @@ use tokio_rustls::{
     rustls::{
         self, CertificateError, RootCertStore, ServerConfig,
         pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject},
-        server::WebPkiClientVerifier,
+        server::{WebPkiClientVerifier, danger::ClientCertVerifier},
     },
 };
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
@@ -23,6 +28,43 @@ pub(crate) struct Tls {
     client: ClientTlsConfig,
     pub(crate) acceptor: TlsAcceptor,
     own: CertificateDer<'static>,
+    pub(crate) validities: Vec<Validity>,
+    /// The files that this was made of, each with its content.
+    files: Arc<[(PathBuf, Vec<u8>)]>,
+}
+
+/// The time in which a file's certificate is valid. Of several certificates, the one that expires first counts.
+#[derive(Clone)]
+pub(crate) struct Validity {
+    /// `node` or `authority`.
+    pub(crate) of: &'static str,
+    pub(crate) path: PathBuf,
+    pub(crate) begins: SystemTime,
+    pub(crate) ends: SystemTime,
+}
+
+impl Validity {
+    /// rustls tells the dates of a certificate only in its errors. Asking it about the two ends of time saves a second parser of X.509.
+    fn of(
+        of: &'static str,
+        path: &Path,
+        certificates: &[CertificateDer<'_>],
+        verifier: &dyn ClientCertVerifier,
+    ) -> Option<Validity> {
+        let limit = |certificate: &CertificateDer<'_>, seconds| {
+            let time = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
+            match verifier.verify_client_cert(certificate, &[], time) {
+                Err(rustls::Error::InvalidCertificate(
+                    CertificateError::ExpiredContext { not_after: limit, .. }
+                    | CertificateError::NotValidYetContext { not_before: limit, .. },
+                )) => UNIX_EPOCH.checked_add(Duration::from_secs(limit.as_secs())),
+                _ => None,
+            }
+        };
+        let times = certificates.iter().filter_map(|it| Some((limit(it, u64::MAX)?, limit(it, 0))));
+        let (ends, begins) = times.min()?;
+        Some(Validity { of, path: path.to_owned(), begins: begins.unwrap_or(UNIX_EPOCH), ends })
+    }
 }
 
 impl Tls {
@@ -36,7 +78,8 @@ impl Tls {
         let (ca, own, key) = (read(ca_path)?, read(own_path)?, read(key_path)?);
 
         let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(certificates(ca_path, &ca)?);
+        let authorities = certificates(ca_path, &ca)?;
+        roots.add_parsable_certificates(authorities.clone());
         #[allow(
             deprecated,
             reason = "the other provider has post-quantum key exchange, and takes minutes more to build"
@@ -47,6 +90,10 @@ impl Tls {
         let chain = certificates(own_path, &own)?;
         let verified = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
         verified.map_err(|error| unusable(own_path, &explained(&error)))?;
+        let validities = [("node", own_path, &chain), ("authority", ca_path, &authorities)]
+            .into_iter()
+            .filter_map(|(of, path, certificates)| Validity::of(of, path, certificates, &*verifier))
+            .collect();
 
         // The parser's error could quote the key.
         let private =
@@ -58,9 +105,15 @@ impl Tls {
             .map_err(|error| unusable(key_path, &format!("it is not the certificate's key ({error})")))?;
         server.alpn_protocols = vec![b"h2".to_vec()];
         let client = ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(ca))
-            .identity(Identity::from_pem(own, key));
-        Ok(Some(Tls { client, acceptor: Arc::new(server).into(), own: chain[0].clone() }))
+            .ca_certificate(Certificate::from_pem(&ca))
+            .identity(Identity::from_pem(&own, &key));
+        let files = paths.into_iter().zip([ca, own, key]).collect();
+        Ok(Some(Tls { client, acceptor: Arc::new(server).into(), own: chain[0].clone(), validities, files }))
+    }
+
+    /// Says whether the files are still as they were read.
+    pub(crate) fn is_on_disk(&self) -> bool {
+        self.files.iter().all(|(path, content)| fs::read(path).is_ok_and(|now| now == *content))
     }
 
     /// Reads the files as [`Tls::read`] does, for a node, whose certificate must have its name.

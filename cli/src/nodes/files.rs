@@ -23,7 +23,7 @@ const CERTS_EXAMPLES: &str = "\
 Examples:
   synod certs --config cluster.toml      into the folder that the file names as `certs`
 
-A second run keeps the authority and renews the other certificates. Nodes read theirs when they start.";
+A second run keeps the authority and renews the other certificates. Running nodes read the new files within a second.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{CERTS_EXAMPLES}\n\n{}", exit::HELP))]

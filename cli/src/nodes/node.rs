@@ -6,7 +6,7 @@ use clap::Args;
 use synod_lab::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
-    NodeOptions,
+    ConfigFile, NodeOptions,
     config::host,
     metrics::{BOUNDS, Metric, Value},
 };
@@ -29,7 +29,8 @@ Examples:
   synod node raft --id 2 --replaced-disk 1                after the first loss of n2's data folder
   synod node raft --id $ID --replaced-disk n2:1           the same, with arguments for all nodes
 
-The node logs to stderr, as much as RUST_LOG says. SIGTERM or Ctrl-C shuts it down.";
+The node logs to stderr, as much as RUST_LOG says. It reads changed addresses and certificates while it runs. SIGTERM or Ctrl-C shuts it
+down; a leader of Raft hands over first. SYNOD_REPLACED_DISK=n2:1 in the environment stands for --replaced-disk n2:1.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
@@ -65,7 +66,9 @@ pub(crate) struct NodeArgs {
 /// Runs the node until it is told to stop.
 pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     let NodeArgs { algorithm: entry, watching, replaced_disk, .. } = args;
-    let (id, config, algorithm) = (NodeId(args.id), args.config.read()?, entry.name().to_owned());
+    let replaced_disk = replaced_disk.map_or_else(replaced_disk_of_environment, |it| Ok(Some(it)))?;
+    let file = ConfigFile::read(&args.config.path()).map_err(Failure::usage)?;
+    let (id, config, algorithm) = (NodeId(args.id), file.config.clone(), entry.name().to_owned());
     let usual = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
     let node_config = settings_from(usual, entry, &config, &args.config.path().display().to_string())?;
     if let Some(named) = replaced_disk.and_then(|it| it.node).filter(|node| config.member(*node).is_none()) {
@@ -118,7 +121,7 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
         ends_with_stdin,
         meter,
     };
-    let served = synod_runtime::serve(options, booting);
+    let served = synod_runtime::serve_file(options, booting, file);
     if let Some(export) = export {
         export.finish(Duration::from_secs(1));
         if export.dropped() > 0 {
@@ -126,6 +129,20 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
         }
     }
     served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, obstacle))
+}
+
+/// Kubernetes restarts all pods when their arguments change, but none when a variable's source does. All pods get the variable, so it
+/// has to name its node.
+fn replaced_disk_of_environment() -> Result<Option<disks::Replaced>, Failure> {
+    let text = env::var_os("SYNOD_REPLACED_DISK").unwrap_or_default();
+    let text = text.to_string_lossy();
+    match disks::replaced(text.trim()) {
+        _ if text.trim().is_empty() => Ok(None),
+        Ok(replaced) if replaced.node.is_some() => Ok(Some(replaced)),
+        _ => Err(Failure::usage(anyhow!(
+            "SYNOD_REPLACED_DISK={text}: write the node, and how often its disk was replaced: n2:1"
+        ))),
+    }
 }
 
 fn measurement(Metric { name, help, label, value }: Metric) -> Measurement {

@@ -16,15 +16,18 @@ use crate::{folder, stderr, stdout, synod};
 mod operator;
 mod spans;
 mod store;
+mod operations;
 
 /// A folder with a `cluster.toml`.
 struct Cluster {
     folder: PathBuf,
     port: u16,
+    nodes: u16,
+    algorithm: &'static str,
 }
 
-/// A node, which is killed when it is dropped.
-struct Running(Child, Lines<BufReader<ChildStderr>>);
+/// A node, with the part of its log that was read. It is killed when it is dropped.
+struct Running(Child, Lines<BufReader<ChildStderr>>, String);
 
 impl Cluster {
     fn new(test: &str, nodes: u16) -> Cluster {
@@ -37,7 +40,7 @@ impl Cluster {
         };
         let text = format!("name = \"test\"\n{}", (1..=nodes).map(node).collect::<String>());
         fs::write(folder.join("cluster.toml"), text).expect("it is written");
-        Cluster { folder, port }
+        Cluster { folder, port, nodes, algorithm: "raft" }
     }
 
     /// Starts a node after this command of a shell, and returns when it listens.
@@ -45,13 +48,13 @@ impl Cluster {
         let mut shell = Command::new("sh");
         shell.args([
             "-c",
-            &format!("{before}; exec \"$0\" node raft {options}"),
+            &format!("{before}; exec \"$0\" node {} {options}", self.algorithm),
             env!("CARGO_BIN_EXE_synod"),
         ]);
         let mut child =
             shell.current_dir(&self.folder).stderr(Stdio::piped()).spawn().expect("there is a shell");
         let log = BufReader::new(child.stderr.take().expect("a pipe")).lines();
-        let mut node = Running(child, log);
+        let mut node = Running(child, log, String::new());
         node.says("listens on");
         node
     }
@@ -74,9 +77,9 @@ impl Cluster {
 
 impl Running {
     fn says(&mut self, words: &str) {
-        let mut log = String::new();
+        let log = &mut self.2;
         while !log.contains(words) {
-            log += &self.1.next().unwrap_or_else(|| panic!("{words:?} is not in\n{log}")).expect("text");
+            *log += &self.1.next().unwrap_or_else(|| panic!("{words:?} is not in\n{log}")).expect("text");
         }
     }
 

@@ -7,20 +7,22 @@ use std::{
 use synod_protocol::{Answer, Caller, Loss, NodeId, Time};
 use synod_runtime_driver::{Machine, Parcel, Wire};
 use tokio::{
-    sync::{mpsc, oneshot},
+    sync::{mpsc, oneshot, watch},
     time::{self, sleep},
 };
 use tonic::Status;
-use tonic_health::{ServingStatus, server::HealthReporter};
 
 use super::{
     Facts,
     calls::{Ask, Calls},
     disk::{self, Disk},
+    gate::Burst,
+    hand_over::HandOver,
     inbound::Arrival,
     known::Known,
     meta::Meta,
     outbound::Peers,
+    readiness::Readiness,
 };
 use crate::{Error, error::printable, metrics::Metric, proto, warn};
 
@@ -53,6 +55,7 @@ pub(super) struct Inputs {
 pub(super) struct Outputs {
     pub(super) peers: Peers,
     pub(super) calls: Calls,
+    pub(super) burst: Burst,
 }
 
 /// Both only fill queues. Other tasks of this thread empty them, and so nothing leaves before the loop awaits something.
@@ -62,6 +65,12 @@ impl Wire for Outputs {
     }
 
     fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool {
+        if let Answer::Done(json) = &answer
+            && let Err(refusal) = self.burst.admit(json.len())
+        {
+            self.calls.fail(caller, refusal);
+            return false;
+        }
         self.calls.answer(caller, answer)
     }
 }
@@ -79,6 +88,8 @@ pub(super) struct EventLoop {
     /// How many inputs of peers and of clients waited when the loop last looked.
     pub(super) queued: (usize, usize),
     stops_at: Option<Instant>,
+    pub(super) readiness: Readiness,
+    pub(super) hand_over: Option<HandOver>,
 }
 
 impl EventLoop {
@@ -92,6 +103,8 @@ impl EventLoop {
         meta: Meta,
     ) -> EventLoop {
         EventLoop {
+            readiness: Readiness::new(facts.id, &facts.node_config),
+            hand_over: None,
             facts,
             booted,
             machine,
@@ -106,11 +119,14 @@ impl EventLoop {
         }
     }
 
-    pub(super) async fn run(mut self, mut inputs: Inputs, health: HealthReporter) -> Result<(), Error> {
+    pub(super) async fn run(mut self, mut inputs: Inputs, health: watch::Sender<bool>) -> Result<(), Error> {
         let (mut pulse, mut has_led) = (time::interval(PULSE), false);
         pulse.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
         let mut timer = std::pin::pin!(sleep(Duration::ZERO));
-        while self.stops_at.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty()) {
+        self.judge_readiness();
+        while self.is_handing_over()
+            || self.stops_at.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
+        {
             let now = self.now();
             let due = self.machine.tick(now, &mut self.outputs);
             self.flush()?;
@@ -128,8 +144,10 @@ impl EventLoop {
                     let was_stopping = self.stops_at.is_some();
                     self.control(control)?;
                     if self.stops_at.is_some() && !was_stopping {
+                        self.readiness.is_stopping = true;
+                        self.judge_readiness();
+                        self.begin_hand_over();
                         self.flush()?;
-                        health.set_service_status("", ServingStatus::NotServing).await;
                     }
                 }
                 Some(arrival) = inputs.peers.recv(), if has_room => self.arrive(arrival),
@@ -142,7 +160,11 @@ impl EventLoop {
                     if std::mem::replace(&mut has_led, leads) != leads {
                         tracing::info!("{} {}", self.facts.id, if leads { "leads" } else { "leads no more" });
                     }
+                    self.judge_readiness();
                 }
+            }
+            if *health.borrow() != self.readiness.why_not.is_none() {
+                health.send_replace(self.readiness.why_not.is_none());
             }
             self.queued = (inputs.peers.len(), inputs.clients.len());
             if has_room {
@@ -161,7 +183,15 @@ impl EventLoop {
         Ok(())
     }
 
-    fn now(&self) -> Time {
+    fn judge_readiness(&mut self) {
+        let (status, peers) = (self.machine.status(), self.outputs.peers.reached());
+        for line in self.readiness.judge(&status, &peers, Instant::now()) {
+            tracing::info!("{line}");
+        }
+        self.outputs.peers.note_standing(self.readiness.standing);
+    }
+
+    pub(super) fn now(&self) -> Time {
         Time::ZERO.after(self.booted.elapsed())
     }
 
@@ -190,7 +220,10 @@ impl EventLoop {
                     self.machine.synced(self.now(), records, &mut self.outputs);
                 }
             }
-            Control::Status(answer) => drop(answer.send(self.status())),
+            Control::Status(answer) => {
+                self.judge_readiness();
+                drop(answer.send(self.status()));
+            }
             Control::Metrics(answer) => drop(answer.send(self.metrics())),
             Control::Open(answer) => drop(answer.send(self.outputs.calls.open())),
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),

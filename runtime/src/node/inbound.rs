@@ -11,12 +11,15 @@ use tonic::{Request, Response, Status, Streaming};
 use super::{Facts, known::Known, life, listener::Remote, outbound::Link};
 use crate::{
     error::printable,
-    proto::{Envelope, Hello, Nothing, Origin, Synced, peer_server::Peer, progress_server::Progress},
+    proto::{
+        Envelope, Hello, Nothing, Origin, Standing, Synced, peer_server::Peer, progress_server::Progress,
+    },
     tls, warn,
 };
 
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
+pub(super) const REPORTS: &str = "synod-reports";
 pub(super) const MOST_ENVELOPE_BYTES: usize = 64 << 20;
 
 pub(super) struct Arrival {
@@ -87,7 +90,11 @@ impl Service {
 #[tonic::async_trait]
 impl Progress for Service {
     async fn report(&self, request: Request<Synced>) -> Result<Response<Nothing>, Status> {
-        self.known.note_records(self.admit(&request)?.from, request.get_ref().records);
+        let from = self.admit(&request)?.from;
+        self.known.note_records(from, request.get_ref().records);
+        if let Some(link) = &self.wakers[from as usize - 1] {
+            link.hear(request.get_ref().standing);
+        }
         Ok(Response::new(Nothing {}))
     }
 }
@@ -106,7 +113,14 @@ impl Peer for Service {
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
         let hello = self.admit(&request).inspect_err(refused)?;
         if let Some(link) = &self.wakers[hello.from as usize - 1] {
+            // No report follows a probe, so the last one has to stay.
+            if !metadata(&request, ORIGIN).is_some_and(|origin: Origin| origin.is_probe) {
+                link.hear(request.metadata().contains_key(REPORTS).then(Standing::default));
+            }
             link.wake();
+        }
+        if let Some(remote) = request.extensions().get::<Remote>() {
+            remote.place.seat_peer();
         }
         let (end, ending) = mpsc::channel(1);
         let (stream, to_node) = (Arc::new(Stream { hello, end }), self.to_node.clone());

@@ -1,4 +1,4 @@
-//! The node's ports: connections with their limit and their handshakes, the gRPC services on them, and `/metrics`.
+//! The node's ports: connections with their limit and their handshakes, the gRPC services on them, and the pages.
 use std::{
     io,
     net::IpAddr,
@@ -11,7 +11,7 @@ use std::{
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
     net::{TcpListener, TcpStream},
-    sync::{OwnedSemaphorePermit, Semaphore, mpsc},
+    sync::{mpsc, oneshot, watch},
     time::{sleep, timeout},
 };
 use tokio_rustls::rustls::{self, pki_types::CertificateDer};
@@ -21,13 +21,18 @@ use tonic::{
     service::interceptor::InterceptedService,
     transport::{Server, server::Connected},
 };
-use tonic_health::server::HealthReporter;
+use tonic_health::pb::health_server::HealthServer;
 
-use super::{ask, event_loop::Control, inbound, services::Services};
+use super::{
+    event_loop::Control,
+    gate::Gate,
+    health, inbound,
+    places::{Place, Places},
+    services::Services,
+};
 use crate::{
     Error,
     client::{CLUSTER, other_cluster},
-    metrics::to_prometheus,
     proto::{
         DESCRIPTORS, admin_server::AdminServer, calls_server::CallsServer, kv_server::KvServer,
         peer_server::PeerServer, progress_server::ProgressServer,
@@ -36,9 +41,10 @@ use crate::{
     warn,
 };
 
-const MOST_CONNECTIONS: usize = 768;
+/// So many connections to the pages stay open. Further ones are guests.
+const MOST_SCRAPERS: usize = 16;
 const STREAMS_PER_CONNECTION: u32 = 256;
-const MOST_REQUEST_BYTES: usize = 1 << 20;
+pub(super) const MOST_REQUEST_BYTES: usize = 1 << 20;
 
 pub(super) fn bind(address: &str) -> Result<TcpListener, Error> {
     let listener = std::net::TcpListener::bind(address).and_then(|listener| {
@@ -56,14 +62,15 @@ pub(super) fn bind(address: &str) -> Result<TcpListener, Error> {
     })
 }
 
-/// Serves peers and clients in tasks of their own.
+/// Serves peers and clients in tasks of their own. The result tells the health service whether the node is ready.
 pub(super) fn serve(
     listener: TcpListener,
-    tls: Option<Tls>,
     peers: inbound::Service,
     clients: Services,
-) -> Result<HealthReporter, Error> {
-    let (health, health_service) = tonic_health::server::health_reporter();
+) -> Result<watch::Sender<bool>, Error> {
+    let (health, is_ready) = watch::channel(false);
+    let health_service = HealthServer::new(health::Service(is_ready));
+    let (places, latest) = (clients.facts.places.clone(), clients.facts.latest.clone());
     let reflection = || {
         let builder =
             tonic_reflection::server::Builder::configure().register_encoded_file_descriptor_set(DESCRIPTORS);
@@ -88,27 +95,49 @@ pub(super) fn serve(
         .layer(super::services::Codes(()))
         .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MOST_ENVELOPE_BYTES))
-        .add_service(InterceptedService::new(kv, is_meant.clone()))
-        .add_service(InterceptedService::new(admin, is_meant.clone()))
-        .add_service(InterceptedService::new(calls, is_meant))
+        .add_service(InterceptedService::new(Gate { service: kv, serves_guests: false }, is_meant.clone()))
+        .add_service(InterceptedService::new(Gate { service: admin, serves_guests: true }, is_meant.clone()))
+        .add_service(InterceptedService::new(Gate { service: calls, serves_guests: false }, is_meant))
         .add_service(health_service)
         .add_service(reflection().build_v1().map_err(unreflected)?)
         .add_service(reflection().build_v1alpha().map_err(unreflected)?);
     let (connections, incoming) = mpsc::channel(16);
-    tokio::spawn(accept(listener, tls, connections));
+    tokio::spawn(accept(listener, places, move || latest.get().tls.clone(), connections));
     tokio::spawn(router.serve_with_incoming(ReceiverStream::new(incoming)));
     Ok(health)
 }
 
-pub(super) fn serve_metrics(listener: TcpListener, control: mpsc::UnboundedSender<Control>) {
-    let metrics =
-        move || async move { to_prometheus(&ask(&control, Control::Metrics).await.unwrap_or_default()) };
-    let routes = axum::Router::new().route("/metrics", axum::routing::get(metrics));
-    tokio::spawn(async { axum::serve(listener, routes).await });
+/// The pages have places of their own, so their clients cannot use up the node's file descriptors.
+pub(super) fn serve_pages(listener: TcpListener, control: mpsc::UnboundedSender<Control>) {
+    let (connections, incoming) = mpsc::channel(16);
+    tokio::spawn(accept(listener, Places::new(MOST_SCRAPERS, 0), || None, connections));
+    tokio::spawn(async { axum::serve(Accepted(incoming), health::pages(control)).await });
 }
 
-async fn accept(listener: TcpListener, tls: Option<Tls>, connections: mpsc::Sender<io::Result<Connection>>) {
-    let places = Arc::new(Semaphore::new(MOST_CONNECTIONS));
+struct Accepted(mpsc::Receiver<io::Result<Connection>>);
+
+impl axum::serve::Listener for Accepted {
+    type Io = Connection;
+    type Addr = ();
+
+    async fn accept(&mut self) -> (Connection, ()) {
+        match self.0.recv().await {
+            Some(Ok(connection)) => (connection, ()),
+            _ => std::future::pending().await,
+        }
+    }
+
+    fn local_addr(&self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+async fn accept(
+    listener: TcpListener,
+    places: Arc<Places>,
+    tls: impl Fn() -> Option<Tls>,
+    connections: mpsc::Sender<io::Result<Connection>>,
+) {
     loop {
         let (socket, from) = match listener.accept().await {
             Ok(accepted) => accepted,
@@ -118,14 +147,16 @@ async fn accept(listener: TcpListener, tls: Option<Tls>, connections: mpsc::Send
                 continue;
             }
         };
-        let Ok(place) = places.clone().try_acquire_owned() else {
-            warn(&format!("a connection is refused: the node has {MOST_CONNECTIONS}"));
-            continue;
-        };
-        let (tls, connections) = (tls.clone(), connections.clone());
+        let ((place, mut closed), tls, connections) = (places.admit(), tls(), connections.clone());
         tokio::spawn(async move {
-            match timeout(5 * PING_TIMEOUT, greet(socket, from.ip(), tls, place)).await {
-                Ok(Ok(connection)) => drop(connections.send(Ok(connection)).await),
+            let greeted = tokio::select! {
+                greeted = timeout(5 * PING_TIMEOUT, greet(socket, from.ip(), tls, place)) => greeted,
+                _ = &mut closed => return,
+            };
+            match greeted {
+                Ok(Ok((socket, remote))) => {
+                    drop(connections.send(Ok(Connection { socket, remote, closed })).await)
+                }
                 Ok(Err(error)) => {
                     // A probe of the port says nothing, and is no news.
                     if let Some(error) =
@@ -148,8 +179,8 @@ async fn greet(
     socket: TcpStream,
     ip: IpAddr,
     tls: Option<Tls>,
-    place: OwnedSemaphorePermit,
-) -> io::Result<Connection> {
+    place: Arc<Place>,
+) -> io::Result<(Pin<Box<dyn Socket>>, Remote)> {
     socket.set_nodelay(true)?;
     let (socket, certificate): (Pin<Box<dyn Socket>>, _) = match tls {
         None => {
@@ -162,7 +193,7 @@ async fn greet(
             (Box::pin(socket), certificate.map(Arc::new))
         }
     };
-    Ok(Connection { socket, remote: Remote { ip, certificate }, _place: place })
+    Ok((socket, Remote { ip, certificate, place }))
 }
 
 /// The other end of a connection. Its certificate has been verified against the cluster's authority.
@@ -170,6 +201,7 @@ async fn greet(
 pub(super) struct Remote {
     pub(super) ip: IpAddr,
     pub(super) certificate: Option<Arc<CertificateDer<'static>>>,
+    pub(super) place: Arc<Place>,
 }
 
 trait Socket: AsyncRead + AsyncWrite + Send {}
@@ -178,7 +210,17 @@ impl<T: AsyncRead + AsyncWrite + Send> Socket for T {}
 struct Connection {
     socket: Pin<Box<dyn Socket>>,
     remote: Remote,
-    _place: OwnedSemaphorePermit,
+    closed: oneshot::Receiver<()>,
+}
+
+impl Connection {
+    /// Returns the socket, unless the connection has lost its place. The task is woken when that happens.
+    fn socket(&mut self, context: &mut Context<'_>) -> io::Result<Pin<&mut (dyn Socket + 'static)>> {
+        if self.closed.is_terminated() || Pin::new(&mut self.closed).poll(context).is_ready() {
+            return Err(io::ErrorKind::ConnectionAborted.into());
+        }
+        Ok(self.socket.as_mut())
+    }
 }
 
 impl Connected for Connection {
@@ -195,7 +237,7 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.socket.as_mut().poll_read(context, buffer)
+        self.socket(context)?.poll_read(context, buffer)
     }
 }
 
@@ -205,14 +247,14 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.socket.as_mut().poll_write(context, bytes)
+        self.socket(context)?.poll_write(context, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.socket.as_mut().poll_flush(context)
+        self.socket(context)?.poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.socket.as_mut().poll_shutdown(context)
+        self.socket(context)?.poll_shutdown(context)
     }
 }

@@ -5,7 +5,7 @@ use std::{
     hash::{BuildHasher, RandomState},
     pin::Pin,
     sync::{
-        Arc, Mutex,
+        Arc, Mutex, MutexGuard,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::Relaxed},
     },
     task::{Context, Poll},
@@ -28,12 +28,16 @@ use tonic::{
 
 use super::{
     event_loop::Control,
-    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN},
+    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN, REPORTS},
+    readiness::Reached,
+    reload::Latest,
 };
 use crate::{
     Config, Error,
     error::reason,
-    proto::{Envelope, Hello, Origin, Synced, peer_client::PeerClient, progress_client::ProgressClient},
+    proto::{
+        Envelope, Hello, Origin, Standing, Synced, peer_client::PeerClient, progress_client::ProgressClient,
+    },
     tls::{self, PING_TIMEOUT, Tls},
     warn,
 };
@@ -42,7 +46,7 @@ use crate::{
 const QUEUE: (usize, usize) = (4_096, 32 << 20);
 const BACK_OFF: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(500));
 
-/// A node tells its peers at this interval how long its log is, if it has grown.
+/// A node tells its peers at this interval how long its log is and how it stands, if either has changed.
 const REPORT: Duration = Duration::from_millis(200);
 
 /// What a node says of itself when it calls a peer.
@@ -58,6 +62,7 @@ impl Greeting {
         for (name, bytes) in [(HELLO, self.hello.encode_to_vec()), (ORIGIN, self.origin.encode_to_vec())] {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
+        request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
         request
     }
 
@@ -113,9 +118,19 @@ pub(super) struct Link {
     wake: Notify,
     /// How many records of this node are durable, or 0 before its first sync.
     synced: AtomicU64,
+    /// How this node stands, and how the peer last said that it does. A peer of an earlier release does not say.
+    standings: Mutex<(Standing, Option<Standing>)>,
 }
 
 impl Link {
+    fn standings(&self) -> MutexGuard<'_, (Standing, Option<Standing>)> {
+        self.standings.lock().expect("one thread has the lock")
+    }
+
+    pub(super) fn hear(&self, standing: Option<Standing>) {
+        self.standings().1 = standing;
+    }
+
     /// Ends the back-off: the peer has opened a stream of its own, so it is up.
     pub(super) fn wake(&self) {
         if !self.is_up.swap(true, Relaxed) {
@@ -134,12 +149,12 @@ impl Link {
 
 impl Peers {
     pub(super) fn start(
-        config: &Config,
-        tls: Option<&Tls>,
+        latest: &Latest,
         greeting: &Greeting,
         control: &mpsc::UnboundedSender<Control>,
     ) -> Result<Peers, Error> {
-        let mut links = Vec::new();
+        let (mut links, now) = (Vec::new(), latest.get());
+        let (config, tls) = (&now.config, now.tls.as_ref());
         for peer in &config.nodes {
             let Some((greeting, endpoint)) = greeting.to(peer.id, config, tls).transpose()? else {
                 links.push(None);
@@ -147,9 +162,17 @@ impl Peers {
             };
             let (sender, queue) = mpsc::channel(QUEUE.0);
             let (queue, is_up, wake) = (Mutex::new(queue), true.into(), Notify::new());
-            let link =
-                Arc::new(Link { queue, bytes: 0.into(), is_up, stream: 0.into(), wake, synced: 0.into() });
-            tokio::spawn(keep_open(link.clone(), endpoint, greeting, control.clone()));
+            let standings = Mutex::new((Standing::default(), Some(Standing::default())));
+            let link = Arc::new(Link {
+                queue,
+                bytes: 0.into(),
+                is_up,
+                stream: 0.into(),
+                wake,
+                synced: 0.into(),
+                standings,
+            });
+            tokio::spawn(keep_open(link.clone(), latest.clone(), endpoint, greeting, control.clone()));
             links.push(Some((sender, link)));
         }
         Ok(Peers { id: NodeId(greeting.hello.from), links, sent: 0, dropped: 0 })
@@ -157,6 +180,18 @@ impl Peers {
 
     pub(super) fn note_synced(&self, records: u64) {
         self.links.iter().flatten().for_each(|(_, link)| link.synced.store(records, Relaxed));
+    }
+
+    pub(super) fn note_standing(&self, standing: Standing) {
+        self.links.iter().flatten().for_each(|(_, link)| link.standings().0 = standing);
+    }
+
+    pub(super) fn reached(&self) -> Vec<Reached> {
+        let links = self.links.iter().zip(1..).filter_map(|(link, id)| Some((NodeId(id), &link.as_ref()?.1)));
+        links
+            .filter(|(_, link)| link.is_up.load(Relaxed))
+            .map(|(id, link)| (id, link.standings().1))
+            .collect()
     }
 
     pub(super) fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
@@ -219,16 +254,22 @@ impl tokio_stream::Stream for Envelopes {
 
 async fn keep_open(
     link: Arc<Link>,
-    endpoint: Endpoint,
+    latest: Latest,
+    mut endpoint: Endpoint,
     greeting: Greeting,
     control: mpsc::UnboundedSender<Control>,
 ) {
     let (peer, mut pause) = (NodeId(greeting.hello.to), BACK_OFF.0);
-    let address = endpoint.uri().authority().map(ToString::to_string).unwrap_or_default();
     for attempt in 0_u64.. {
         let began = Instant::now();
-        let status = deliver(&link, &endpoint, &greeting).await;
+        endpoint = latest_endpoint(&latest, &greeting).unwrap_or(endpoint);
+        let address = address(&endpoint);
+        let status = tokio::select! {
+            status = deliver(&link, &endpoint, &greeting) => Some(status),
+            () = moved(latest.clone(), &endpoint, &greeting) => None,
+        };
         link.go_down();
+        let Some(status) = status else { continue };
         if status.code() == Code::DataLoss {
             let _ = control.send(Control::Refused(reason(&status)));
             return;
@@ -241,6 +282,36 @@ async fn keep_open(
         // Jitter keeps the peers of a node that is back from calling in step.
         let jittered = pause.mul_f64(0.5 + (RandomState::new().hash_one(attempt) % 512) as f64 / 1_024.0);
         let _ = timeout(jittered, link.wake.notified()).await;
+    }
+}
+
+fn latest_endpoint(latest: &Latest, greeting: &Greeting) -> Option<Endpoint> {
+    let now = latest.get();
+    Some(greeting.to(NodeId(greeting.hello.to), &now.config, now.tls.as_ref())?.ok()?.1)
+}
+
+fn address(endpoint: &Endpoint) -> String {
+    endpoint.uri().authority().map(ToString::to_string).unwrap_or_default()
+}
+
+/// Returns when the config has another address for the peer, and the peer answers there. A typo must not end a stream that works.
+async fn moved(mut latest: Latest, old: &Endpoint, greeting: &Greeting) {
+    let mut probe = greeting.clone();
+    probe.origin.is_probe = true;
+    loop {
+        let Some(new) = latest_endpoint(&latest, greeting).filter(|new| new.uri() != old.uri()) else {
+            latest.changed().await;
+            continue;
+        };
+        let call = async {
+            let mut client = PeerClient::new(new.connect().await.ok()?);
+            client.deliver(probe.request(tokio_stream::empty::<Envelope>())).await.ok()
+        };
+        if let Ok(Some(_)) = timeout(2 * PING_TIMEOUT, call).await {
+            return;
+        }
+        warn(&format!("n{} does not answer at its new address {}", greeting.hello.to, address(&new)));
+        sleep(BACK_OFF.1).await;
     }
 }
 
@@ -265,15 +336,15 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
-/// Tells the peer how long the log is, until a call fails. A peer of the first release fails the first one.
+/// Tells the peer how long the log is and how the node stands, until a call fails. A peer of the first release fails the first one.
 async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
-    let (mut client, mut told) = (ProgressClient::new(channel), 0);
+    let (mut client, mut told) = (ProgressClient::new(channel), Synced::default());
     loop {
-        sleep(REPORT).await;
-        let records = link.synced.load(Relaxed);
-        if records > told && client.report(greeting.request(Synced { records })).await.is_err() {
+        let news = Synced { records: link.synced.load(Relaxed), standing: Some(link.standings().0) };
+        if news != told && client.report(greeting.request(news)).await.is_err() {
             return;
         }
-        told = records;
+        told = news;
+        sleep(REPORT).await;
     }
 }

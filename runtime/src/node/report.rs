@@ -1,4 +1,6 @@
 //! The status and the metrics of a running node.
+use std::time::UNIX_EPOCH;
+
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
 
@@ -24,7 +26,7 @@ impl EventLoop {
             id: facts.id.0,
             leads: status.leads,
             leader_id: leader.map(|leader| leader.id.0),
-            leader_address: leader.map(|leader| leader.address.clone()).unwrap_or_default(),
+            leader_address: leader.map(|leader| facts.latest.address(leader.id)).unwrap_or_default(),
             term: number_in(view, TERM),
             commit_index: number_in(view, COMMIT_INDEX),
             voters: voters.unwrap_or_default(),
@@ -35,7 +37,8 @@ impl EventLoop {
             calls_answered: self.outputs.calls.answered,
             messages_received: self.received,
             log_was_torn: facts.log_was_torn,
-            ..StatusResponse::default()
+            ready: self.readiness.why_not.is_none(),
+            not_ready_because: self.readiness.why_not.clone().unwrap_or_default(),
         }
     }
 
@@ -107,6 +110,39 @@ impl EventLoop {
                 "peer",
                 &peer.to_string(),
                 gauge("synod_peer_up", "1 if the peer is reached.", is_up.into()),
+            ));
+        }
+        let (places, current) = (&self.facts.places, self.facts.latest.get());
+        all.extend([
+            gauge(
+                "synod_ready",
+                "1 if the node is ready for clients.",
+                self.readiness.why_not.is_none().into(),
+            ),
+            gauge(
+                "synod_client_connections",
+                "Connections that have a client's place.",
+                places.clients() as u64,
+            ),
+            gauge(
+                "synod_unread_answers_bytes",
+                "Long answers that wait for their clients.",
+                places.unread_bytes() as u64,
+            ),
+        ]);
+        for (file, is_ignored) in
+            [("config", current.ignores_config), ("certificates", current.ignores_certificates)]
+        {
+            let help = "1 if the file has changed, and the node cannot use it.";
+            all.push(labelled("file", file, gauge("synod_file_ignored", help, is_ignored.into())));
+        }
+        for validity in current.tls.iter().flat_map(|tls| &tls.validities) {
+            let ends = validity.ends.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+            let help = "When the certificate in use expires, in Unix time.";
+            all.push(labelled(
+                "certificate",
+                validity.of,
+                gauge("synod_certificate_expiry_timestamp_seconds", help, ends),
             ));
         }
         for (name, count) in status.events {

@@ -187,7 +187,8 @@ impl Services {
             Err(Unanswered::Failed(status)) => return Err(status),
             Err(Unanswered::Elsewhere(session, hint)) => (session, hint),
         };
-        let (id, config) = (self.facts.id, &self.facts.config);
+        let current = self.facts.latest.get();
+        let (id, config) = (self.facts.id, &current.config);
         let Some(leader) = hint.and_then(|leader| config.member(leader)) else {
             return Err(
                 Reason::NoLeader.status(format!("{id} knows no leader that takes calls"), facts_of(session))

@@ -2,7 +2,7 @@
 use std::{fs, path::Path};
 
 use proptest::prelude::*;
-use synod_runtime::Config;
+use synod_runtime::{Config, ConfigFile};
 
 const TWO: &str = r#"name = "demo"
 
@@ -30,6 +30,15 @@ fn a_config_reads_back_as_it_is_written() {
     let config = parse(TWO).expect("it is one");
     assert_eq!(config.settings[1], ("quorums.phase_1".to_owned(), "2".to_owned()));
     assert_eq!(parse(&config.to_toml()), Ok(config));
+}
+
+#[test]
+fn a_cluster_begins_with_all_only_if_its_file_says_so() {
+    let path = crate::folder("begin").join("c.toml");
+    for (top, is_set) in [("", false), ("begin_with_all = true\n", true)] {
+        fs::write(&path, top.to_owned() + TWO).expect("it is written");
+        assert_eq!(ConfigFile::read(&path).map(|file| file.begin_with_all), Ok(is_set));
+    }
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod config;
 mod served;
 mod hostile;
 mod calls;
+mod health;
 
 use std::{fs, path::PathBuf};
 

@@ -1,0 +1,211 @@
+//! Running nodes say whether they are ready, hand over, read their files again, and limit their clients.
+use std::{
+    fs,
+    io::{Read, Write},
+    net::TcpStream,
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+};
+
+use super::Cluster;
+use crate::synod;
+
+/// Only a test that fails waits so long.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+#[track_caller]
+fn until(what: &str, mut holds: impl FnMut() -> bool) {
+    let began = Instant::now();
+    while !holds() {
+        assert!(began.elapsed() < PATIENCE, "never: {what}");
+    }
+}
+
+impl Cluster {
+    fn edit(&self, change: impl FnOnce(String) -> String) {
+        let path = self.folder.join("cluster.toml");
+        fs::write(&path, change(fs::read_to_string(&path).expect("it is there"))).expect("it is written");
+    }
+
+    fn page(&self, id: u16, path: &str) -> String {
+        let mut socket =
+            TcpStream::connect(("127.0.0.1", self.port + self.nodes + id - 1)).expect("it listens");
+        let mut page = String::new();
+        write!(socket, "GET {path} HTTP/1.0\r\n\r\n")
+            .and_then(|()| socket.read_to_string(&mut page))
+            .expect("it answers");
+        page
+    }
+
+    fn is_ready(&self, id: u16) -> bool {
+        self.page(id, "/readyz").starts_with("HTTP/1.0 200")
+    }
+
+    fn metric(&self, id: u16, name: &str) -> u64 {
+        let page = self.page(id, "/metrics");
+        let value = page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok());
+        value.unwrap_or_else(|| panic!("{name} is not in\n{page}"))
+    }
+
+    /// Opens a connection of HTTP/2 that sends these frames, and never reads.
+    fn connection(&self, id: u16, frames: &[u8]) -> TcpStream {
+        let mut socket = TcpStream::connect(("127.0.0.1", self.port + id - 1)).expect("it listens");
+        let bytes = [b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", &frame(4, 0, 0, b"")[..], frames].concat();
+        socket.write_all(&bytes).expect("it reads");
+        socket
+    }
+}
+
+fn frame(kind: u8, flags: u8, stream: u32, content: &[u8]) -> Vec<u8> {
+    [&(content.len() as u32).to_be_bytes()[1..], &[kind, flags], &stream.to_be_bytes(), content].concat()
+}
+
+#[test]
+fn a_node_is_ready_when_it_has_a_leader_and_has_caught_up() {
+    let cluster = Cluster::new("nodes-ready", 3);
+    cluster.edit(|text| text + "[settings]\nsnapshot_after_bytes = 1\n");
+    let mut first = cluster.start("--id 1");
+    let page = cluster.page(1, "/readyz");
+    assert!(page.starts_with("HTTP/1.0 503") && page.ends_with("not ready: it knows no leader\n"), "{page}");
+    assert!(cluster.page(1, "/livez").starts_with("HTTP/1.0 200"));
+
+    let second = cluster.start("--id 2");
+    for key in 0..6 {
+        cluster.prints(&format!("kv put {key} {}", "v".repeat(100 << key)));
+    }
+    first.says("has taken a snapshot");
+    let mut third = cluster.start("--id 3");
+    for line in ["n3 begins to catch up from index 0", "n3 has caught up"] {
+        third.says(line);
+    }
+    assert!(cluster.metric(3, "synod_commit_index") >= 7);
+    until("n3 is ready", || cluster.is_ready(3));
+    drop((second, third));
+    until("n1 is not ready alone", || !cluster.is_ready(1));
+}
+
+#[cfg(feature = "algorithms")]
+#[test]
+fn a_node_of_any_algorithm_becomes_ready_and_only_some_need_peers() {
+    for (algorithm, nodes, is_ready_alone) in
+        [("multipaxos", 3, false), ("chain", 4, false), ("abd", 3, true)]
+    {
+        let cluster = Cluster { algorithm, ..Cluster::new(&format!("nodes-ready-{algorithm}"), nodes) };
+        let _first = cluster.start("--id 1");
+        assert_eq!(cluster.is_ready(1), is_ready_alone, "{algorithm}");
+        let _others: Vec<_> = (2..=nodes).map(|id| cluster.start(&format!("--id {id}"))).collect();
+        (1..=nodes).for_each(|id| until(algorithm, || cluster.is_ready(id)));
+    }
+}
+
+/// The survivor of two nodes can win no election, unless the leader votes for it before it goes.
+#[test]
+fn a_leader_hands_over_before_it_shuts_down() {
+    let cluster = Cluster::new("nodes-hand-over", 2);
+    cluster.edit(|text| text + "[settings]\nelection_timeout = \"1s..2s\"\n");
+    let mut nodes = Vec::from([1, 2].map(|id| cluster.start(&format!("--id {id}"))));
+    until("both are ready", || cluster.is_ready(1) && cluster.is_ready(2));
+    let (leader, other) = if cluster.metric(1, "synod_leader") == 1 { (1, 2) } else { (2, 1) };
+    let won = cluster.metric(other, "synod_elections_won_total");
+    nodes.remove(leader - 1).shut_down();
+    assert_eq!(cluster.metric(other, "synod_elections_won_total"), won + 1);
+}
+
+#[test]
+fn a_node_follows_new_addresses_and_ignores_other_changes() {
+    let cluster = Cluster::new("nodes-addresses", 2);
+    let (mut first, second) = (cluster.start("--id 1"), cluster.start("--id 2"));
+    cluster.prints("kv put colour blue");
+    let good = fs::read_to_string(cluster.folder.join("cluster.toml")).expect("it is there");
+    for (more, said) in
+        [("[settings]\nsend_early = false\n", "a setting has changed"), ("[[node\n", "line 10")]
+    {
+        cluster.edit(|_| good.clone() + more);
+        first.says(said);
+    }
+    assert_eq!(cluster.metric(1, "synod_file_ignored{file=\"config\"}"), 1);
+
+    let port = synod_runtime::free_ports(1).expect("there is a port");
+    cluster.edit(|_| good.replace(&format!(":{}\"", cluster.port + 1), &format!(":{port}\"")));
+    first.says("n2 does not answer at its new address");
+    assert_eq!(cluster.metric(1, "synod_peer_up{peer=\"n2\"}"), 1, "the stream that works is kept");
+    drop(second);
+    let _second = cluster.start("--id 2");
+    cluster.prints("kv put colour green");
+    assert_eq!(cluster.metric(1, "synod_file_ignored{file=\"config\"}"), 0);
+}
+
+#[test]
+fn a_node_warns_of_its_certificate_and_reads_a_new_one() {
+    let cluster = Cluster::new("nodes-certificates", 1);
+    cluster.edit(|text| format!("certs = \"certs\"\n{text}"));
+    let hours_left = |of: &str| {
+        let ends =
+            cluster.metric(1, &format!("synod_certificate_expiry_timestamp_seconds{{certificate=\"{of}\"}}"));
+        (ends - SystemTime::now().duration_since(UNIX_EPOCH).expect("it is later").as_secs() + 1_800) / 3_600
+    };
+    assert!(synod(&cluster.folder, "certs --valid-for 3h").status.success());
+    let mut node = cluster.start("--id 1");
+    node.says("n1.pem expires in");
+    assert_eq!((hours_left("node"), hours_left("authority")), (3, 3_650 * 24));
+
+    // With another authority, the client gets in only if the node has read all three files.
+    fs::remove_dir_all(cluster.folder.join("certs")).expect("it is there");
+    node.says("The node goes on with the certificates that it has");
+    assert!(synod(&cluster.folder, "certs").status.success());
+    node.says("has read new certificates");
+    cluster.prints("kv put colour blue");
+    assert_eq!(hours_left("node"), 365 * 24);
+}
+
+/// Other systems allow a process fewer file descriptors.
+#[cfg(target_os = "linux")]
+#[test]
+fn clients_cannot_keep_a_peer_out_and_hear_why_they_are_refused() {
+    let cluster = Cluster::new("nodes-crowd", 2);
+    let mut first = cluster.start("--id 1");
+    let mut crowd = Vec::new();
+    // The node closes a connection that has answered no ping for 20 s, so a slow machine has to open further ones.
+    let mut fill = || {
+        let missing = 768 - cluster.metric(1, "synod_client_connections");
+        crowd.extend((0..missing.min(64)).map(|_| cluster.connection(1, b"")));
+        crowd.drain(..crowd.len().saturating_sub(800));
+        missing == 0
+    };
+    until("a client is refused", || {
+        fill()
+            && crate::stderr(&synod(&cluster.folder, "kv get a --timeout 500ms"))
+                .contains("has 768 connections")
+    });
+    let mut second = cluster.start("--id 2");
+    second.says("n1 is reached");
+    first.says("n1 is ready");
+    assert!(cluster.metric(1, "synod_client_connections") > 700, "the peer did not have to wait for a place");
+}
+
+#[test]
+fn a_client_that_does_not_read_holds_a_bounded_number_of_bytes() {
+    let cluster = Cluster::new("nodes-unread", 1);
+    let _node = cluster.start("--id 1");
+    cluster.prints(&format!("kv put k {}", "v".repeat(100_000)));
+    let head = b"\x83\x86\x04\x10/synod.v1.Kv/Get\x01\x01n\x0f\x10\x10application/grpc";
+    let get = |stream| [frame(1, 4, stream, head), frame(0, 1, stream, b"\0\0\0\0\x03\x0a\x01k")].concat();
+    let answered = cluster.metric(1, "synod_calls_answered_total");
+    let slow = cluster.connection(1, &(1..400).step_by(2).flat_map(get).collect::<Vec<_>>());
+    until("all are answered", || cluster.metric(1, "synod_calls_answered_total") == answered + 200);
+    assert_eq!(cluster.prints("kv get k").len(), 100_001, "another client is served");
+    assert_eq!(cluster.metric(1, "synod_unread_answers_bytes") >> 20, 16);
+    drop(slow);
+    until("the bytes are freed", || cluster.metric(1, "synod_unread_answers_bytes") == 0);
+}
+
+#[test]
+fn the_environment_names_the_node_whose_disk_is_replaced() {
+    let cluster = Cluster::new("nodes-variable", 3);
+    let start = |id| cluster.start_after("export SYNOD_REPLACED_DISK=n2:1", &format!("--id {id}"));
+    let _nodes = [1, 2, 3].map(start);
+    let disks = [1, 2, 3].map(|id| {
+        let identity = fs::read(cluster.folder.join(format!("n{id}/identity"))).expect("it is there");
+        serde_json::from_slice::<serde_json::Value>(&identity).expect("it is JSON")["disk"].as_u64()
+    });
+    assert_eq!(disks, [0, 1, 0].map(Some));
+}

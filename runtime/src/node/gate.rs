@@ -1,0 +1,116 @@
+//! Applies the limits of `places.rs` to the calls of clients. A call that passes a limit fails with `RESOURCE_EXHAUSTED`.
+use std::{collections::HashMap, convert::Infallible, sync::Arc};
+
+use http_body_util::{BodyExt, BodyStream, StreamBody};
+use tokio::sync::Semaphore;
+use tokio_stream::StreamExt;
+use tonic::{
+    Code, Status,
+    body::Body,
+    codegen::{BoxFuture, Bytes, Context, Poll, Service, http},
+    server::NamedService,
+};
+use tonic_types::{ErrorDetails, StatusExt};
+
+use super::{
+    listener::Remote,
+    places::{MOST_CLIENTS, Place, Unread},
+};
+use crate::warn;
+
+/// An answer up to this length is never refused, so a write always hears its result. The limit on calls bounds such answers.
+const SHORT: usize = 1 << 10;
+
+fn exhausted(reason: &str, why: String) -> Status {
+    let details = ErrorDetails::with_error_info(reason, "synod", HashMap::new());
+    Status::with_error_details(Code::ResourceExhausted, why, details)
+}
+
+fn too_much_unread() -> Status {
+    let why = "the answer is dropped, because too many answers are unread; read those, and repeat the call";
+    exhausted("UNREAD_ANSWERS", why.into())
+}
+
+#[derive(Clone)]
+pub(super) struct Gate<S> {
+    pub(super) service: S,
+    pub(super) serves_guests: bool,
+}
+
+impl<S: NamedService> NamedService for Gate<S> {
+    const NAME: &'static str = S::NAME;
+}
+
+impl<S> Service<http::Request<Body>> for Gate<S>
+where
+    S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible>,
+    S::Future: Send + 'static,
+{
+    type Response = http::Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<Self::Response, Infallible>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.service.poll_ready(context)
+    }
+
+    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+        let remote = request.extensions().get::<Remote>();
+        let place = remote.expect("the listener describes each connection").place.clone();
+        if !place.seat_client() && !self.serves_guests {
+            let why = format!("this node has {MOST_CLIENTS} connections of clients, and takes no more");
+            warn(&format!("a call is refused: {why}"));
+            return Box::pin(async { Ok(exhausted("TOO_MANY_CONNECTIONS", why).into_http()) });
+        }
+        let response = self.service.call(request);
+        Box::pin(async move { Ok(bounded(response.await?, &place).await.unwrap_or_else(Status::into_http)) })
+    }
+}
+
+/// HTTP/2 drops the bytes of an answer when it has written them to the socket.
+struct Counted {
+    bytes: Bytes,
+    _unread: Unread,
+}
+
+impl AsRef<[u8]> for Counted {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+async fn bounded(response: http::Response<Body>, place: &Arc<Place>) -> Result<http::Response<Body>, Status> {
+    if Status::from_header_map(response.headers()).is_some() {
+        return Ok(response);
+    }
+    let (head, mut body) = response.into_parts();
+    let mut first = body.frame().await.transpose()?;
+    if let Some(bytes) = first.as_mut().and_then(|frame| frame.data_mut()).filter(|it| it.len() > SHORT) {
+        let unread = place.hold(bytes.len()).ok_or_else(too_much_unread)?;
+        *bytes = Bytes::from_owner(Counted { bytes: std::mem::take(bytes), _unread: unread });
+    }
+    let frames = tokio_stream::iter(first.map(Ok)).chain(BodyStream::new(body));
+    Ok(http::Response::from_parts(head, Body::new(StreamBody::new(frames))))
+}
+
+/// Bounds the long answers between the event loop and the gate. One step of a node may answer a thousand reads.
+pub(super) struct Burst(Arc<Semaphore>);
+
+impl Burst {
+    const LONG: usize = 64 << 10;
+    const MOST_BYTES: usize = 64 << 20;
+
+    pub(super) fn new() -> Burst {
+        Burst(Arc::new(Semaphore::new(Burst::MOST_BYTES)))
+    }
+
+    /// Counts an answer until the tasks that are due now have run. The task of its call is one of the next.
+    pub(super) fn admit(&self, bytes: usize) -> Result<(), Status> {
+        if bytes > Burst::LONG {
+            let room = self.0.clone().try_acquire_many_owned(bytes.min(Burst::MOST_BYTES) as u32);
+            let room = room.map_err(|_| too_much_unread())?;
+            tokio::spawn(async move { drop(room) });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,76 @@
+//! gRPC's health service, and the pages `/readyz`, `/livez` and `/metrics`.
+//!
+//! `tonic_health` has a service too. Its `Watch` fails for an unknown name, where the protocol asks for `SERVICE_UNKNOWN`.
+use std::pin::Pin;
+
+use axum::{Router, http::StatusCode, routing::get};
+use tokio::sync::{mpsc, watch};
+use tokio_stream::{Stream, StreamExt, wrappers::WatchStream};
+use tonic::{Request, Response, Status};
+use tonic_health::pb::{
+    HealthCheckRequest, HealthCheckResponse, health_check_response::ServingStatus, health_server::Health,
+};
+
+use super::{ask, event_loop::Control};
+use crate::metrics::to_prometheus;
+
+/// The channel says whether the node is ready.
+pub(super) struct Service(pub(super) watch::Receiver<bool>);
+
+fn serving(service: &str, is_ready: bool) -> ServingStatus {
+    match service {
+        "" | "synod.v1.Kv" | "synod.v1.Calls" if !is_ready => ServingStatus::NotServing,
+        // An operator needs the admin service most when there is no leader.
+        "" | "synod.v1.Kv" | "synod.v1.Calls" | "synod.v1.Admin" | "liveness" => ServingStatus::Serving,
+        _ => ServingStatus::ServiceUnknown,
+    }
+}
+
+#[tonic::async_trait]
+impl Health for Service {
+    type WatchStream = Pin<Box<dyn Stream<Item = Result<HealthCheckResponse, Status>> + Send>>;
+
+    async fn check(
+        &self,
+        request: Request<HealthCheckRequest>,
+    ) -> Result<Response<HealthCheckResponse>, Status> {
+        match serving(&request.get_ref().service, *self.0.borrow()) {
+            ServingStatus::ServiceUnknown => Err(Status::not_found("the node has no such service")),
+            status => Ok(Response::new(HealthCheckResponse { status: status.into() })),
+        }
+    }
+
+    async fn watch(
+        &self,
+        request: Request<HealthCheckRequest>,
+    ) -> Result<Response<Self::WatchStream>, Status> {
+        let (service, mut told) = (request.into_inner().service, None);
+        let changes = WatchStream::new(self.0.clone()).filter_map(move |is_ready| {
+            let status = serving(&service, is_ready);
+            (told.replace(status) != Some(status))
+                .then_some(Ok(HealthCheckResponse { status: status.into() }))
+        });
+        Ok(Response::new(Box::pin(changes)))
+    }
+}
+
+/// The event loop answers each page, so a node whose loop hangs fails its probes.
+pub(super) fn pages(control: mpsc::UnboundedSender<Control>) -> Router {
+    let probe = |needs_readiness: bool| {
+        let control = control.clone();
+        get(move || async move {
+            let why_not = match ask(&control, Control::Status).await {
+                Some(status) if status.ready || !needs_readiness => {
+                    return (StatusCode::OK, "ok\n".to_owned());
+                }
+                Some(status) => status.not_ready_because,
+                None => "it has shut down".to_owned(),
+            };
+            (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {why_not}\n"))
+        })
+    };
+    let probes = Router::new().route("/readyz", probe(true)).route("/livez", probe(false));
+    let metrics =
+        move || async move { to_prometheus(&ask(&control, Control::Metrics).await.unwrap_or_default()) };
+    probes.route("/metrics", get(metrics))
+}

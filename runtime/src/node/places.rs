@@ -1,0 +1,196 @@
+//! Limits the connections to a port, and the bytes of answers that their clients have not read.
+//!
+//! Only its first call shows whether a connection is a peer's. So the node accepts every connection. One that finds no free place is a
+//! *guest* for a few seconds: long enough for a peer to claim one of the places that are kept for peers, and for a client to hear why it
+//! is refused.
+use std::{
+    sync::{
+        Arc, Mutex, MutexGuard, Weak,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
+    time::{Duration, Instant},
+};
+
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+
+use crate::warn;
+
+/// With its guests, peers and files, a node stays below the usual limit of 1,024 file descriptors.
+pub(super) const MOST_CLIENTS: usize = 768;
+/// A further guest takes the place of the oldest one.
+const MOST_GUESTS: usize = 32;
+const GUEST_TIME: Duration = Duration::from_secs(5);
+/// A peer needs one place. The others are for its broken connections, which the node has not noticed yet.
+const PLACES_PER_PEER: usize = 8;
+
+/// A connection, or all connections, get no further long answer while they have so many bytes unread.
+const MOST_UNREAD: (usize, usize) = (16 << 20, 128 << 20);
+/// When other clients need the memory, a connection is closed if its client has not finished any answer in this time.
+const STALLED: Duration = Duration::from_secs(2);
+
+pub(super) struct Places {
+    most_clients: usize,
+    clients: Arc<Semaphore>,
+    peers: Arc<Semaphore>,
+    /// The oldest connection comes first.
+    all: Mutex<Vec<Weak<Place>>>,
+    unread: AtomicUsize,
+}
+
+/// The share of one connection.
+pub(super) struct Place {
+    places: Arc<Places>,
+    state: Mutex<State>,
+}
+
+struct State {
+    /// A guest has none.
+    permit: Option<OwnedSemaphorePermit>,
+    /// Dropping this closes the connection.
+    open: Option<oneshot::Sender<()>>,
+    unread: usize,
+    /// When the client last finished an answer, or had none to read.
+    read_at: Instant,
+}
+
+/// An answer counts as unread until this is dropped.
+pub(super) struct Unread(Arc<Place>, usize);
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().expect("one thread has the lock")
+}
+
+impl Places {
+    pub(super) fn new(most_clients: usize, peers: usize) -> Arc<Places> {
+        let [clients, peers] =
+            [most_clients, peers * PLACES_PER_PEER].map(|count| Arc::new(Semaphore::new(count)));
+        Arc::new(Places { most_clients, clients, peers, all: Mutex::default(), unread: 0.into() })
+    }
+
+    /// Admits a new connection, which must be closed when the receiver is ready.
+    pub(super) fn admit(self: &Arc<Self>) -> (Arc<Place>, oneshot::Receiver<()>) {
+        let (open, closed) = oneshot::channel();
+        let state = State { permit: None, open: Some(open), unread: 0, read_at: Instant::now() };
+        let place = Arc::new(Place { places: self.clone(), state: Mutex::new(state) });
+        if !place.seat_client() {
+            let guests = self.those(|state| state.permit.is_none());
+            guests.iter().rev().skip(MOST_GUESTS - 1).for_each(|guest| guest.close());
+            let guest = Arc::downgrade(&place);
+            tokio::spawn(async move {
+                tokio::time::sleep(GUEST_TIME).await;
+                guest.upgrade().filter(|guest| !guest.seat_client()).inspect(|guest| guest.close());
+            });
+        }
+        let mut all = lock(&self.all);
+        all.retain(|place| place.strong_count() > 0);
+        all.push(Arc::downgrade(&place));
+        (place, closed)
+    }
+
+    /// The open connections that meet a condition.
+    fn those(&self, holds: impl Fn(&State) -> bool) -> Vec<Arc<Place>> {
+        let is_meant = |place: &Arc<Place>| {
+            let state = lock(&place.state);
+            state.open.is_some() && holds(&state)
+        };
+        lock(&self.all).iter().filter_map(Weak::upgrade).filter(is_meant).collect()
+    }
+
+    pub(super) fn clients(&self) -> usize {
+        self.most_clients - self.clients.available_permits()
+    }
+
+    pub(super) fn unread_bytes(&self) -> usize {
+        self.unread.load(Relaxed)
+    }
+}
+
+impl Place {
+    /// Gives a guest a client's place if one is free. Says whether the connection has a place.
+    pub(super) fn seat_client(&self) -> bool {
+        let permit = &mut lock(&self.state).permit;
+        if permit.is_none() {
+            *permit = self.places.clients.clone().try_acquire_owned().ok();
+        }
+        permit.is_some()
+    }
+
+    /// Moves the connection to one of the places for peers.
+    pub(super) fn seat_peer(&self) {
+        if let Ok(permit) = self.places.peers.clone().try_acquire_owned() {
+            lock(&self.state).permit = Some(permit);
+        }
+    }
+
+    fn close(&self) {
+        lock(&self.state).open = None;
+    }
+
+    /// Counts the bytes of an answer. `None`: too many are unread already.
+    pub(super) fn hold(self: &Arc<Self>, bytes: usize) -> Option<Unread> {
+        if self.places.unread_bytes() >= MOST_UNREAD.1 {
+            for stalled in self.places.those(|state| state.unread > 0 && state.read_at.elapsed() > STALLED) {
+                warn("a connection is closed: its client does not read its answers");
+                stalled.close();
+            }
+            return None;
+        }
+        let mut state = lock(&self.state);
+        if state.unread >= MOST_UNREAD.0 {
+            return None;
+        }
+        if state.unread == 0 {
+            state.read_at = Instant::now();
+        }
+        state.unread += bytes;
+        self.places.unread.fetch_add(bytes, Relaxed);
+        Some(Unread(self.clone(), bytes))
+    }
+}
+
+impl Drop for Unread {
+    fn drop(&mut self) {
+        let Unread(place, bytes) = self;
+        let mut state = lock(&place.state);
+        (state.unread, state.read_at) = (state.unread - *bytes, Instant::now());
+        place.places.unread.fetch_sub(*bytes, Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::oneshot::error::TryRecvError;
+
+    use super::*;
+
+    fn is_closed(receiver: &mut oneshot::Receiver<()>) -> bool {
+        receiver.try_recv() == Err(TryRecvError::Closed)
+    }
+
+    #[tokio::test]
+    async fn a_crowd_pushes_out_guests_but_no_client_and_no_peer() {
+        let places = Places::new(1, 1);
+        let mut all: Vec<_> = (0..3).map(|_| places.admit()).collect();
+        all[1].0.seat_peer();
+        all.extend((0..MOST_GUESTS).map(|_| places.admit()));
+        let closed: Vec<_> = (0..all.len()).filter(|at| is_closed(&mut all[*at].1)).collect();
+        assert_eq!(closed, [2]);
+        assert!(!all[3].0.seat_client());
+        all.remove(0);
+        assert!(all[3].0.seat_client(), "the client has left");
+    }
+
+    #[tokio::test]
+    async fn clients_that_do_not_read_make_room_for_others() {
+        let places = Places::new(100, 0);
+        let mut slow: Vec<_> = (0..MOST_UNREAD.1 / MOST_UNREAD.0).map(|_| places.admit()).collect();
+        let mut held: Vec<_> = slow.iter().map(|(place, _)| place.hold(MOST_UNREAD.0)).collect();
+        let (other, _open) = places.admit();
+        lock(&slow[0].0.state).read_at -= 2 * STALLED;
+        lock(&slow[1].0.state).read_at += Duration::from_secs(3_600);
+        assert!(other.hold(1).is_none());
+        assert!(is_closed(&mut slow[0].1) && !is_closed(&mut slow[1].1));
+        held.remove(0);
+        assert!(other.hold(1).is_some() && slow[1].0.hold(1).is_none());
+    }
+}

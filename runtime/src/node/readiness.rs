@@ -1,0 +1,331 @@
+//! Decides whether a node is ready for clients, and writes the log's lines about its snapshots and catch-ups.
+//!
+//! The runtime knows no algorithm, so it goes by the fields of the node's view:
+//!
+//! | the view has | the node is ready if |
+//! |---|---|
+//! | `leader` (Raft, Multi-Paxos) | it knows a leader, reaches it, and has committed what the leader had committed a moment ago |
+//! | `handed_over` (a chain) | it reaches the master and enough servers of the latest chain, and is in that chain if it is a server |
+//! | neither | it runs |
+//!
+//! A follower's own state does not say how far behind it is. So each node reports a [`Standing`] to its peers.
+use std::{
+    collections::HashMap,
+    mem,
+    time::{Duration, Instant},
+};
+
+use serde_json::Value as Json;
+use synod_protocol::NodeId;
+use synod_runtime_driver::Status;
+
+use crate::{
+    proto::Standing,
+    store::{COMMIT_INDEX, TERM, number_in},
+};
+
+/// A follower has caught up while it is at most this far behind its leader. Under load it is never level.
+const LAG: Duration = Duration::from_secs(2);
+
+const LAST_INDEX: &[&str] = &["last_log_index", "last_voted"];
+const SNAPSHOT_INDEX: &[&str] = &["snapshot_index", "snapshot", "last"];
+
+const INSTALLED: &str = "has installed a peer's snapshot";
+/// The events of the algorithms that get a line in the log.
+const NEWS: [(&str, &str); 7] = [
+    ("took_snapshot", "has taken a snapshot"),
+    ("snapshot_failed", "has failed to take a snapshot"),
+    ("offered_snapshot", "sends its snapshot to a peer"),
+    ("sent_state", "sends its snapshot to a peer"),
+    ("installed_snapshot", INSTALLED),
+    ("installed", INSTALLED),
+    ("restored", INSTALLED),
+];
+
+/// A peer that this node reaches, with its last report. Earlier releases send none, and are assumed to be well.
+pub(super) type Reached = (NodeId, Option<Standing>);
+
+pub(super) struct Readiness {
+    id: NodeId,
+    chain: Chain,
+    /// `None`: the node is ready.
+    pub(super) why_not: Option<String>,
+    /// The report for the peers.
+    pub(super) standing: Standing,
+    pub(super) is_stopping: bool,
+    /// The last leader that the node knew, and its term.
+    leadership: Option<(NodeId, Option<u64>)>,
+    is_caught_up: bool,
+    /// The node was down or cut off while this leader went on.
+    was_away: bool,
+    /// The index that ends the current round, and the round's start. Like a new member in Raft (dissertation §4.2.1), a node has caught
+    /// up when a round is short.
+    round: Option<(u64, Instant)>,
+    /// The node's index at its boot, or when it was last level with the others.
+    level: Option<u64>,
+    catches_up_since: Option<Instant>,
+    events: HashMap<&'static str, u64>,
+    lines: Vec<String>,
+}
+
+/// The settings of a chain. They are empty for other algorithms.
+struct Chain {
+    masters: Vec<NodeId>,
+    servers: Vec<NodeId>,
+    least: usize,
+}
+
+/// Reads one node, or a list of nodes.
+fn ids(json: &Json) -> Vec<NodeId> {
+    let list = json.as_array().map_or(std::slice::from_ref(json), Vec::as_slice);
+    list.iter().filter_map(|id| Some(NodeId(id.as_u64()? as u32))).collect()
+}
+
+impl Readiness {
+    pub(super) fn new(id: NodeId, node_config: &Json) -> Readiness {
+        let chain = node_config.get("chain").unwrap_or(node_config);
+        let masters = node_config.pointer("/masters/members").unwrap_or(&chain["master"]);
+        let least = chain["least"].as_u64().unwrap_or(1) as usize;
+        Readiness {
+            id,
+            chain: Chain { masters: ids(masters), servers: ids(&chain["servers"]), least },
+            why_not: Some("it is starting".into()),
+            standing: Standing::default(),
+            is_stopping: false,
+            leadership: None,
+            is_caught_up: false,
+            was_away: true,
+            round: None,
+            level: None,
+            catches_up_since: None,
+            events: HashMap::new(),
+            lines: Vec::new(),
+        }
+    }
+
+    /// Judges the node anew, and returns the lines for its log.
+    pub(super) fn judge(&mut self, status: &Status, peers: &[Reached], now: Instant) -> Vec<String> {
+        // A node of `chain-raft` is either a master, with Raft's view, or a server of the chain.
+        let view = status.view.pointer("/Master/0").or(status.view.get("Link")).unwrap_or(&status.view);
+        self.note_snapshots(status, view, now);
+        let verdict = if view.get("leader").is_some_and(|leader| leader.is_null() || leader.is_u64()) {
+            self.judge_replica(view, peers, now)
+        } else if view.get("handed_over").is_some() {
+            self.judge_chain(view, peers, now)
+        } else {
+            Ok(())
+        };
+        let why_not = if self.is_stopping { Some("it is shutting down".to_owned()) } else { verdict.err() };
+        if why_not.is_some() != self.why_not.is_some() {
+            let state = why_not.as_ref().map_or("ready".to_owned(), |why| format!("not ready: {why}"));
+            self.lines.push(format!("{} is {state}", self.id));
+        }
+        self.standing.is_ready = why_not.is_none();
+        self.why_not = why_not;
+        mem::take(&mut self.lines)
+    }
+
+    fn judge_replica(&mut self, view: &Json, peers: &[Reached], now: Instant) -> Result<(), String> {
+        let [commit, last] = [COMMIT_INDEX, LAST_INDEX].map(|names| number_in(view, names).unwrap_or(0));
+        let level = *self.level.get_or_insert(commit);
+        (self.standing.leads, self.standing.commit_index) = (false, commit);
+        let Some(&leader) = ids(&view["leader"]).first() else {
+            (self.is_caught_up, self.round, self.was_away) = (false, None, true);
+            return Err("it knows no leader".into());
+        };
+        let leadership = (leader, number_in(view, TERM));
+        if self.leadership.replace(leadership).is_some_and(|before| before != leadership) {
+            (self.is_caught_up, self.round, self.was_away) = (false, None, false);
+        }
+        let leads = leader == self.id;
+        let target = match peers.iter().find(|(peer, _)| *peer == leader) {
+            // A new leader knows what is committed only when it has committed its own log.
+            _ if leads => {
+                if self.is_caught_up {
+                    commit
+                } else {
+                    last
+                }
+            }
+            None => return Err(format!("it does not reach its leader {leader}")),
+            Some((_, None)) => last,
+            Some((_, Some(report))) if report.leads => report.commit_index,
+            Some(_) => return Err(format!("its leader {leader} has not said yet what is committed")),
+        };
+        let (goal, began) = *self.round.get_or_insert((target, now));
+        let is_long = now - began > LAG;
+        if commit >= goal {
+            (self.is_caught_up, self.round) = (!is_long || commit >= target, None);
+        } else if is_long {
+            self.is_caught_up = false;
+        }
+        if !leads && (self.was_away && goal > level || !self.is_caught_up && now > began) {
+            self.begin_catch_up(now);
+        }
+        if !self.is_caught_up {
+            return Err(format!("it is catching up: {commit} of {target} entries are committed"));
+        }
+        (self.standing.leads, self.was_away) = (leads, false);
+        self.end_catch_up(commit, now);
+        Ok(())
+    }
+
+    fn judge_chain(&mut self, view: &Json, peers: &[Reached], now: Instant) -> Result<(), String> {
+        let [epoch, last] = ["epoch", "last"].map(|name| view[name].as_u64().unwrap_or(0));
+        self.level.get_or_insert(last);
+        let is_in_chain = view["role"] != "outside" && view["role"] != "joining";
+        let leads = self.chain.masters.contains(&self.id);
+        self.standing = Standing { leads, epoch, is_in_chain, ..self.standing };
+        if !is_in_chain && self.chain.servers.contains(&self.id) {
+            // In epoch 0 the server waits for its welcome, which may be to the first chain.
+            if epoch > 0 {
+                self.begin_catch_up(now);
+            }
+            return Err("it has not joined the chain yet".into());
+        }
+        self.end_catch_up(last, now);
+        let count = |among: &[NodeId], holds: &dyn Fn(Standing) -> bool| {
+            peers.iter().filter(|(peer, report)| among.contains(peer) && report.is_none_or(holds)).count()
+        };
+        if !leads && count(&self.chain.masters, &|it| it.leads) == 0 {
+            return Err("it reaches no master that leads".into());
+        }
+        if peers.iter().any(|(_, report)| report.is_some_and(|it| it.epoch > epoch)) {
+            return Err("it has not heard of the chain's latest epoch".into());
+        }
+        let servers =
+            usize::from(is_in_chain) + count(&self.chain.servers, &|it| it.is_in_chain && it.epoch == epoch);
+        match self.chain.least {
+            least if servers < least => Err(format!("the chain needs {least} servers, and has {servers}")),
+            _ => Ok(()),
+        }
+    }
+
+    fn note_snapshots(&mut self, status: &Status, view: &Json, now: Instant) {
+        for &(event, count) in &status.events {
+            let Some(&(_, words)) = NEWS.iter().find(|(name, _)| *name == event) else { continue };
+            let new = count - self.events.insert(event, count).unwrap_or(0);
+            if new == 0 {
+                continue;
+            }
+            if words == INSTALLED {
+                self.begin_catch_up(now);
+            }
+            let index = number_in(view, SNAPSHOT_INDEX).filter(|_| event != "snapshot_failed");
+            let index = index.map(|index| format!(", up to index {index}")).unwrap_or_default();
+            let times = if new > 1 { format!(" {new} times") } else { String::new() };
+            self.lines.push(format!("{} {words}{times}{index}", self.id));
+        }
+    }
+
+    fn begin_catch_up(&mut self, now: Instant) {
+        if self.catches_up_since.is_none() {
+            self.catches_up_since = Some(now);
+            self.lines.push(format!("{} begins to catch up from index {}", self.id, self.level.unwrap_or(0)));
+        }
+    }
+
+    fn end_catch_up(&mut self, index: u64, now: Instant) {
+        self.level = Some(index);
+        if let Some(since) = self.catches_up_since.take() {
+            let seconds = (now - since).as_secs_f64();
+            self.lines.push(format!("{} has caught up to index {index} in {seconds:.1} s", self.id));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Node 2, with a clock of its own.
+    struct Judged(Readiness, Instant, Vec<(&'static str, u64)>);
+
+    impl Judged {
+        fn new(node_config: &Json) -> Judged {
+            Judged(Readiness::new(NodeId(2), node_config), Instant::now(), Vec::new())
+        }
+
+        /// Judges the node a second later, and returns its verdict and its lines.
+        fn next(&mut self, view: Json, peers: &[(u32, Option<Standing>)]) -> (String, String) {
+            self.1 += Duration::from_secs(1);
+            let status = Status { view, leads: false, elections_won: 0, steps: 0, events: self.2.clone() };
+            let peers: Vec<_> = peers.iter().map(|(id, report)| (NodeId(*id), *report)).collect();
+            let lines = self.0.judge(&status, &peers, self.1).join("; ");
+            (self.0.why_not.clone().unwrap_or("ready".into()), lines)
+        }
+    }
+
+    fn raft(leader: Option<u32>, commit: u64, last: u64) -> Json {
+        json!({ "leader": leader, "current_term": 1, "commit_index": commit, "last_log_index": last })
+    }
+
+    fn leader_at(commit_index: u64) -> [(u32, Option<Standing>); 1] {
+        [(1, Some(Standing { leads: true, commit_index, ..Standing::default() }))]
+    }
+
+    #[test]
+    fn a_follower_is_ready_while_it_keeps_up_with_its_leader() {
+        let mut node = Judged::new(&Json::Null);
+        assert_eq!(node.next(raft(None, 5, 5), &leader_at(900)).0, "it knows no leader");
+        assert_eq!(node.next(raft(Some(1), 5, 5), &[]).0, "it does not reach its leader n1");
+        let (verdict, lines) = node.next(raft(Some(1), 50, 50), &leader_at(900));
+        assert_eq!(verdict, "it is catching up: 50 of 900 entries are committed");
+        assert_eq!(lines, "n2 begins to catch up from index 5");
+        node.1 += LAG;
+        assert_ne!(node.next(raft(Some(1), 900, 900), &leader_at(2_000)).0, "ready", "the round was long");
+        node.next(raft(Some(1), 1_000, 1_000), &leader_at(2_000));
+        let (_, lines) = node.next(raft(Some(1), 2_000, 2_000), &leader_at(2_100));
+        assert_eq!(lines, "n2 has caught up to index 2000 in 5.0 s; n2 is ready");
+        for commit in (2_100..3_000).step_by(100) {
+            let steady = node.next(raft(Some(1), commit, commit), &leader_at(commit + 100));
+            assert_eq!(steady, ("ready".into(), String::new()), "a steady lag is no news");
+        }
+        let stuck = (0..5).map(|_| node.next(raft(Some(1), 2_900, 2_900), &leader_at(9_000))).last();
+        assert_ne!(stuck.expect("there are five").0, "ready");
+    }
+
+    #[test]
+    fn a_new_leader_is_ready_when_its_log_is_committed() {
+        let mut node = Judged::new(&Json::Null);
+        assert_ne!(node.next(raft(Some(2), 0, 8), &[]).0, "ready");
+        assert!(!node.0.standing.leads, "its followers must not take 0 for the commit index");
+        assert_eq!(node.next(raft(Some(2), 8, 9), &[]), ("ready".into(), "n2 is ready".into()));
+        assert!(node.0.standing.leads);
+    }
+
+    #[test]
+    fn a_leader_of_an_earlier_release_sends_no_reports_and_needs_none() {
+        assert_eq!(Judged::new(&Json::Null).next(raft(Some(1), 7, 7), &[(1, None)]).0, "ready");
+    }
+
+    #[test]
+    fn a_node_without_leaders_is_ready_until_it_stops() {
+        let mut node = Judged::new(&Json::Null);
+        assert_eq!(node.next(json!({ "keys": 0 }), &[]).0, "ready");
+        node.0.is_stopping = true;
+        assert_eq!(node.next(json!([1, 2]), &[]).1, "n2 is not ready: it is shutting down");
+    }
+
+    #[test]
+    fn a_server_is_ready_in_the_latest_chain_if_that_is_long_enough() {
+        let mut node = Judged::new(&json!({ "master": 4, "servers": [1, 2, 3], "least": 2 }));
+        let view =
+            |role, epoch, last| json!({ "role": role, "epoch": epoch, "last": last, "handed_over": false });
+        let master = |epoch| (4, Some(Standing { leads: true, epoch, ..Standing::default() }));
+        let server = |epoch| (1, Some(Standing { is_in_chain: true, epoch, ..Standing::default() }));
+        assert_eq!(node.next(view("middle", 1, 3), &[server(1)]).0, "it reaches no master that leads");
+        assert!(node.next(view("middle", 1, 3), &[master(2), server(1)]).0.contains("latest epoch"));
+        let (_, lines) = node.next(view("joining", 3, 3), &[master(3), server(3)]);
+        assert_eq!(lines, "n2 begins to catch up from index 3");
+        node.2.push(("restored", 1));
+        assert_eq!(
+            node.next(view("tail", 4, 70), &[master(4), server(4)]).1,
+            "n2 has installed a peer's snapshot, up to index 70; n2 has caught up to index 70 in 1.0 s; n2 is ready"
+        );
+        let (verdict, _) = node.next(view("alone", 5, 70), &[master(5), server(4)]);
+        assert_eq!(verdict, "the chain needs 2 servers, and has 1");
+    }
+}

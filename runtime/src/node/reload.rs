@@ -1,0 +1,159 @@
+//! Reads the config file and the certificates again while the node runs, and warns before a certificate expires.
+//!
+//! The files are polled, because Kubernetes replaces them and sends no signal. A thread does that, so a slow disk cannot stall the node.
+use std::{
+    sync::Arc,
+    thread,
+    time::{Duration, Instant, SystemTime},
+};
+
+use synod_protocol::NodeId;
+use tokio::sync::watch;
+
+use crate::{
+    Config, ConfigFile, Error,
+    tls::{Tls, Validity},
+    warn,
+};
+
+const POLL: Duration = Duration::from_millis(500);
+/// The log repeats at this interval that a certificate expires.
+const REMINDER: Duration = Duration::from_secs(3_600);
+
+/// What a node uses for new connections.
+#[derive(Clone)]
+pub(crate) struct Current {
+    /// Only its addresses differ from those of the config that the node started with.
+    pub(crate) config: Config,
+    pub(crate) tls: Option<Tls>,
+    /// The file on disk cannot be used, so the node goes on with what it had.
+    pub(crate) ignores_config: bool,
+    pub(crate) ignores_certificates: bool,
+}
+
+/// A cheap handle to the current addresses and certificates.
+#[derive(Clone)]
+pub(crate) struct Latest(watch::Receiver<Arc<Current>>);
+
+impl Latest {
+    /// Starts the thread, which ends with the last handle. Without a file, only the certificates are read again.
+    pub(super) fn watch(
+        id: NodeId,
+        config: &Config,
+        tls: Option<Tls>,
+        file: Option<ConfigFile>,
+    ) -> Result<Latest, Error> {
+        let current =
+            Current { config: config.clone(), tls, ignores_config: false, ignores_certificates: false };
+        let (sender, receiver) = watch::channel(Arc::new(current));
+        let thread = thread::Builder::new().name("reload".into()).spawn(move || poll(id, file, &sender));
+        thread.map_err(|error| Error::Machine(format!("no thread can be started: {error}")))?;
+        Ok(Latest(receiver))
+    }
+
+    /// The result is the same `Arc` until something changes, so `Arc::ptr_eq` tells whether connections have to be made anew.
+    pub(crate) fn get(&self) -> Arc<Current> {
+        self.0.borrow().clone()
+    }
+
+    /// The address at which clients reach this node, or an empty text if the config has no such node.
+    pub(crate) fn address(&self, id: NodeId) -> String {
+        self.get().config.member(id).map(|member| member.address.clone()).unwrap_or_default()
+    }
+
+    pub(super) async fn changed(&mut self) {
+        if self.0.changed().await.is_err() {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+fn poll(id: NodeId, file: Option<ConfigFile>, sender: &watch::Sender<Arc<Current>>) {
+    let (mut config_failed, mut tls_failed, mut reminders) = (false, false, Vec::new());
+    while !sender.is_closed() {
+        thread::sleep(POLL);
+        let old = sender.borrow().clone();
+        let config = file.as_ref().map_or(Ok(None), |file| new_config(id, file, &old.config));
+        let (config, ignores_config) = usable(config, &mut config_failed, "addresses");
+        let (tls, ignores_certificates) = usable(new_tls(id, &old), &mut tls_failed, "certificates");
+        let ignores_other_files =
+            (ignores_config, ignores_certificates) != (old.ignores_config, old.ignores_certificates);
+        if config.is_some() || tls.is_some() || ignores_other_files {
+            let (config, tls) =
+                (config.unwrap_or_else(|| old.config.clone()), tls.or_else(|| old.tls.clone()));
+            sender.send_replace(Arc::new(Current { config, tls, ignores_config, ignores_certificates }));
+        }
+        let current = sender.borrow().clone();
+        current.tls.iter().flat_map(|tls| &tls.validities).for_each(|it| remind(it, &mut reminders));
+    }
+}
+
+/// Returns what is new, and whether the file is ignored. Only the second failure in a row counts, because a file may be half written.
+fn usable<T>(read: Result<Option<T>, String>, failed: &mut bool, what: &str) -> (Option<T>, bool) {
+    let has_failed_before = std::mem::replace(failed, read.is_err());
+    match read {
+        Ok(new) => (new, false),
+        Err(why) if has_failed_before => {
+            warn(&format!("{why}. The node goes on with the {what} that it has"));
+            (None, true)
+        }
+        Err(_) => (None, false),
+    }
+}
+
+fn new_config(id: NodeId, first: &ConfigFile, old: &Config) -> Result<Option<Config>, String> {
+    let ConfigFile { path, config: new, .. } =
+        ConfigFile::read(&first.path).map_err(|error| error.to_string())?;
+    if new == *old {
+        return Ok(None);
+    }
+    let own = |config: &Config| {
+        config.member(id).map(|own| (own.data.clone(), own.listen.clone(), own.metrics.clone()))
+    };
+    let fixed = [
+        ("`name`", new.name != old.name),
+        ("`algorithm`", new.algorithm != old.algorithm),
+        ("`certs`", new.certs != old.certs),
+        ("the number of nodes", new.nodes.len() != old.nodes.len()),
+        ("a setting", new.settings != old.settings),
+        ("this node's `data`", own(&new).map(|it| it.0) != own(old).map(|it| it.0)),
+    ];
+    if let Some((what, _)) = fixed.iter().find(|(_, has_changed)| *has_changed) {
+        return Err(format!("{} is ignored until a restart, because {what} has changed", path.display()));
+    }
+    tracing::info!("{id} has read new addresses from {}", path.display());
+    if own(&new) != own(&first.config) {
+        tracing::warn!("{id} keeps its ports until a restart, although {} names others", path.display());
+    }
+    Ok(Some(new))
+}
+
+fn new_tls(id: NodeId, old: &Current) -> Result<Option<Tls>, String> {
+    if old.tls.as_ref().is_none_or(Tls::is_on_disk) {
+        return Ok(None);
+    }
+    let new = Tls::of_node(&old.config, id).map_err(|error| error.to_string())?;
+    tracing::info!("{id} has read new certificates, and uses them for new connections");
+    Ok(new)
+}
+
+/// Warns in the last 30 days of a certificate. A short-lived one gets the last quarter of its life, so that a renewal at two thirds is
+/// in time.
+fn remind(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, bool), Instant)>) {
+    let Validity { of, path, begins, ends } = validity;
+    let notice = (ends.duration_since(*begins).unwrap_or_default() / 4).min(Duration::from_secs(30 * 86_400));
+    let left = ends.duration_since(SystemTime::now()).ok();
+    let topic = (*ends, *of, left.is_some());
+    reminders.retain(|(_, at)| at.elapsed() < REMINDER);
+    if left.is_some_and(|left| left > notice) || reminders.iter().any(|(said, _)| *said == topic) {
+        return;
+    }
+    reminders.push((topic, Instant::now()));
+    let when = match left.map(|left| left.as_secs()) {
+        None => "has expired".to_owned(),
+        Some(seconds @ ..7_200) => format!("expires in {seconds} s"),
+        Some(seconds @ ..172_800) => format!("expires in {} hours", seconds / 3_600),
+        Some(seconds) => format!("expires in {} days", seconds / 86_400),
+    };
+    tracing::warn!("the certificate {} {when}; replace the file, and the node reads it", path.display());
+}
