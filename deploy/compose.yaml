@@ -11,6 +11,17 @@ x-synod: &synod
     OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4317
     # Prometheus fetches the metrics.
     OTEL_METRICS_EXPORTER: none
+    # README.md says how to replace a volume with this.
+    SYNOD_REPLACED_DISK: ${SYNOD_REPLACED_DISK:-}
+  # The image has no curl.
+  healthcheck:
+    test:
+      - CMD
+      - bash
+      - -c
+      - exec 3<>/dev/tcp/127.0.0.1/7101 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && grep -q '^HTTP/1.0 200' <&3
+    interval: 2s
+    start_period: 1m
   configs: &config
     - {source: cluster, target: /etc/synod/cluster.toml}
 
@@ -37,13 +48,16 @@ services:
     <<: *synod
     profiles: [client]
     depends_on: []
+    healthcheck: {disable: true}
     volumes: ["certs:/certs:ro"]
   jaeger:
     image: jaegertracing/jaeger:2.12.0
     ports: ["127.0.0.1:16686:16686"]
   prometheus:
     image: prom/prometheus:v3.5.0
-    volumes: ["./prometheus.yaml:/etc/prometheus/prometheus.yml:ro"]
+    volumes:
+      - ./prometheus.yaml:/etc/prometheus/prometheus.yml:ro
+      - ./alerts.yaml:/etc/prometheus/alerts.yaml:ro
     ports: ["127.0.0.1:9090:9090"]
   grafana:
     image: grafana/grafana:12.1.0

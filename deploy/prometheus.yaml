@@ -1,6 +1,7 @@
 ---
 global:
   scrape_interval: 2s
+rule_files: [alerts.yaml]
 scrape_configs:
   - job_name: synod
     static_configs:

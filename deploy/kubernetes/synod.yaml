@@ -31,6 +31,7 @@ spec:
   replicas: 3
   # The pod synod-1 is the node n1.
   ordinals: {start: 1}
+  # One node alone is never ready, so the pods must not wait for each other to start.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: synod}
@@ -54,15 +55,32 @@ spec:
             - name: NODE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            # ../README.md says how to replace a volume with this.
+            - name: SYNOD_REPLACED_DISK
+              valueFrom:
+                configMapKeyRef: {name: synod-replaced-disk, key: disk, optional: true}
           ports:
             - {name: grpc, containerPort: 7001}
             - {name: metrics, containerPort: 7101}
-          # The probe for gRPC has no certificate. The node's loop answers this page too.
+          # The probes use HTTP, because those for gRPC have no certificate.
+          # The pages are closed while a node reads its log, or waits for the other first members.
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 2
+            failureThreshold: 900
+          # Liveness needs no leader, so no pod is killed in an election.
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # A rolling update goes on only when the restarted node has a leader and has caught up.
           readinessProbe:
-            httpGet: {path: /metrics, port: metrics}
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true}
           volumeMounts:
-            - {name: config, mountPath: /etc/synod/cluster.toml, subPath: cluster.toml}
+            # A mount with `subPath` would never get the changes of its ConfigMap.
+            - {name: config, mountPath: /etc/synod, readOnly: true}
             - {name: certs, mountPath: /etc/synod/certs, readOnly: true}
             - {name: data, mountPath: /data}
       volumes:
