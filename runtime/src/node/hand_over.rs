@@ -23,8 +23,10 @@ impl EventLoop {
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
         let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0)) else { return };
-        let session = self.outputs.calls.open();
-        let caller = Caller { client: ClientId(session.client), number: session.number, via: id };
+        // A recording needs calls that are numbered from 1, so each boot has a client for this one. `Calls::open` gives out no such
+        // client, because its clients have a node's id in the bits 10 to 16.
+        let client = ClientId(0b111 << 29 | (self.facts.boots as u32 & 0xfff) << 17 | id.0);
+        let caller = Caller { client, number: 1, via: id };
         let request = json!({ "transfer_leadership": to.0 }).to_string();
         if self.machine.request(self.now(), caller, &request, None, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
