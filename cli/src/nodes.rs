@@ -22,6 +22,7 @@ mod folder;
 #[cfg(unix)]
 mod torture;
 mod client;
+mod recovery;
 mod files;
 
 #[derive(Debug, Subcommand)]

@@ -6,8 +6,11 @@ use synod_protocol::NodeId;
 use synod_runtime::{Error, LogError};
 use synod_simulator::Fault;
 
-use super::node_id;
+use super::{node_id, recovery};
 use crate::failure::Failure;
+
+const WAY_OUT: &str = ". If most nodes have lost their folders, or a master has, the cluster cannot go on: make a new one from a \
+                       surviving folder or from a backup, with `synod admin restore`";
 
 /// The value of `--replaced-disk`: `1`, or `n2:1`.
 #[derive(Clone, Copy, Debug)]
@@ -78,8 +81,9 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
     ))
 }
 
-/// The errors about lost data advise `--replaced-disk`. This puts the obstacle in the place of that advice.
-pub(super) fn advise(error: Error, obstacle: Option<String>) -> Failure {
+/// The errors about lost data advise `--replaced-disk`. This puts the obstacle in the place of that advice, and adds the way out for a
+/// cluster that has lost too many folders.
+pub(super) fn advise(error: Error, entry: &Entry, obstacle: Option<String>) -> Failure {
     let text = error.to_string();
     let before = |advice| text.split_once(advice).map(|(facts, _)| facts);
     let facts = match &error {
@@ -88,9 +92,11 @@ pub(super) fn advise(error: Error, obstacle: Option<String>) -> Failure {
         Error::Log(LogError::Foreign { .. }) => before(", or move the folder").or(before(", or replace the")),
         _ => None,
     };
-    let failure = Failure::from(error);
-    match facts.zip(obstacle) {
-        Some((facts, obstacle)) => Failure { error: anyhow!("{facts}; {obstacle}"), ..failure },
-        None => failure,
-    }
+    let Some(facts) = facts else { return error.into() };
+    let advice = obstacle.map_or_else(|| text.clone(), |obstacle| format!("{facts}; {obstacle}"));
+    let way_out = match recovery::find(entry.name()) {
+        Some(_) => WAY_OUT,
+        None => "",
+    };
+    Failure { error: anyhow!("{advice}{way_out}"), ..error.into() }
 }

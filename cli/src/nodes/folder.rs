@@ -78,7 +78,9 @@ impl Shape {
 pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Config, Failure> {
     settings(entry, config, "the cluster cannot be made")?;
     let path = folder.join(CONFIG);
-    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, config.to_toml()));
+    // All nodes are started together, so waiting for all costs nothing.
+    let text = format!("begin_with_all = true\n{}", config.to_toml());
+    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
     written.map_err(|error| Failure::environment(anyhow!("{}: {error}", path.display())))?;
     let config = Config::read(&path).map_err(Failure::usage)?;
     if config.certs.is_some() {

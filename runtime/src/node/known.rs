@@ -19,6 +19,7 @@ use tonic::Status;
 use super::meta::write_json;
 use crate::{
     Config, Error,
+    error::printable,
     proto::{Hello, Origin},
 };
 
@@ -30,6 +31,8 @@ pub(super) struct Known(Arc<Mutex<Peers>>);
 
 struct Peers {
     data: PathBuf,
+    /// This is `began_with` of this node's own [`Origin`].
+    began_with: Option<String>,
     folders: BTreeMap<u32, Folder>,
     /// The life and the sequence of each peer's newest envelope that had a message in it.
     newest: HashMap<u32, (u64, u64)>,
@@ -79,7 +82,13 @@ impl Known {
             Error::Machine(format!("{}: {error}; remove it to go on without it", data.join(PEERS).display()))
         };
         let folders = folders(data).map_err(unread)?;
-        Ok(Known(Arc::new(Mutex::new(Peers { data: data.to_owned(), folders, newest: HashMap::new() }))))
+        let peers = Peers { data: data.to_owned(), began_with: None, folders, newest: HashMap::new() };
+        Ok(Known(Arc::new(Mutex::new(peers))))
+    }
+
+    /// From now on, a peer is admitted only if it began with the same data as this node.
+    pub(super) fn compare_with(&self, own: &Origin) {
+        self.lock().began_with.clone_from(&own.began_with);
     }
 
     fn lock(&self) -> MutexGuard<'_, Peers> {
@@ -125,6 +134,18 @@ impl Known {
             return Err(Status::data_loss(format!(
                 "n{to} knows n{from} with another or a newer data folder, so this one lacks what the node has promised. Bring that \
                  folder back, or {otherwise}"
+            )));
+        }
+        let began_with = peers.began_with.as_ref().zip(origin.and_then(|origin| origin.began_with.as_ref()));
+        if let Some((ours, theirs)) = began_with.filter(|(ours, theirs)| ours != theirs) {
+            let told = |digest: &str| match digest {
+                "" => "began with an empty folder".to_owned(),
+                _ => format!("was restored from data with the digest {}", printable(digest)),
+            };
+            return Err(Status::aborted(format!(
+                "n{to} {}, and n{from} {}. Run `synod admin restore` for every node, with the same source",
+                told(ours),
+                told(theirs)
             )));
         }
         let is_known = known.is_some_and(|known| (known.disk, known.boots) == (disk, boots));

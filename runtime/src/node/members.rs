@@ -3,16 +3,20 @@
 //! By default they are all nodes of the config. So a config with further nodes describes another cluster, whose quorums need not meet those
 //! of the first one. Each data folder keeps the first members, and peers compare them.
 use serde_json::Value as Json;
+use synod_protocol::NodeId;
 
 use super::NodeOptions;
+use crate::Config;
 
 /// The settings that give nodes their parts. `spares` and `workers` are not among them, because a cluster may get more of those.
 const SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
+#[derive(Clone)]
 pub(super) struct FirstMembers {
     /// Data folders hold this text, and peers compare it, so its form must never change: `members = [1,2,3]`.
     pub(super) text: String,
+    pub(super) ids: Vec<NodeId>,
     way_to_grow: String,
 }
 
@@ -23,10 +27,20 @@ pub(super) fn setting<'a>(node_config: &'a Json, name: &str) -> Option<&'a Json>
 
 impl FirstMembers {
     pub(super) fn of(NodeOptions { config, algorithm, node_config, .. }: &NodeOptions) -> FirstMembers {
+        FirstMembers::new(config, algorithm, node_config)
+    }
+
+    pub(super) fn new(config: &Config, algorithm: &str, node_config: &Json) -> FirstMembers {
         let line = |name| Some(format!("{name} = {}", setting(node_config, name)?));
         let lines: Vec<_> = SETTINGS.into_iter().filter_map(line).collect();
         let text =
             if lines.is_empty() { format!("nodes = {}", config.nodes.len()) } else { lines.join(", ") };
+        let is_named = |id: &NodeId| {
+            let mut values = SETTINGS.into_iter().filter_map(|name| setting(node_config, name));
+            values.any(|it| *it == id.0 || it.as_array().is_some_and(|ids| ids.contains(&id.0.into())))
+        };
+        let ids =
+            config.nodes.iter().map(|node| node.id).filter(|id| lines.is_empty() || is_named(id)).collect();
         let change = if algorithm == "raft" { "`synod admin members`" } else { "`synod call`" };
         let way_to_grow = match node_config.get("spares") {
             Some(_) => format!(
@@ -36,7 +50,7 @@ impl FirstMembers {
                 format!("A cluster of {algorithm} cannot change its nodes: use the config that it began with")
             }
         };
-        FirstMembers { text, way_to_grow }
+        FirstMembers { text, ids, way_to_grow }
     }
 
     /// The error for two that name other first members.

@@ -39,6 +39,18 @@ pub(super) struct Meta {
     pub(super) ran_without_rejoins: bool,
     /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
     pub(super) refused: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) restored: Option<Restored>,
+}
+
+/// The facts about a folder that `synod admin restore` has made.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Restored {
+    /// The digest of the data that the cluster began with.
+    pub(super) digest: String,
+    /// The first records fit these first members only: the master of a chain gets no data.
+    pub(super) first_members: String,
+    pub(super) is_finished: bool,
 }
 
 impl Meta {
@@ -56,6 +68,11 @@ impl Meta {
 
     pub(super) fn write(&self) -> Result<(), Error> {
         write_json(&self.data, META, self).map_err(Error::file(&self.data.join(META)))
+    }
+
+    /// Returns the first members that this folder is bound to, if it is bound yet.
+    pub(super) fn bound_to(&self) -> Option<&str> {
+        self.first_members.as_deref().or(self.restored.as_ref().map(|it| &*it.first_members))
     }
 
     pub(super) fn stamp(&mut self, boots: u64) {

@@ -1,6 +1,7 @@
 //! Opens the data folder of a node, after the checks that keep an operator's mistake from losing writes.
 use std::{fs, io, ops::Range, path::Path, sync::Arc, time::Duration};
 
+use synod_protocol::NodeId;
 use synod_runtime_log::{Folder, Identity, Log, LogError, Opened, Owner, Replay};
 use tonic::{Code, Status};
 
@@ -13,6 +14,7 @@ use super::{
 };
 use crate::{
     Error,
+    backup::Unread,
     error::reason,
     proto::{Hello, Origin},
     tls::PING_TIMEOUT,
@@ -29,10 +31,14 @@ pub(super) struct Start<'a> {
     pub(super) segment_bytes: usize,
     pub(super) members: &'a FirstMembers,
     pub(super) greet: Greet<'a>,
+    pub(super) begins_with_all: bool,
 }
 
-/// Greets the peers, and returns the refusals of those that answer in this time.
-type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<Status>, Error>;
+/// Greets the peers, and returns the answers that come in this time.
+type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<Answer>, Error>;
+
+/// A peer admits the node, or says why it does not.
+pub(super) type Answer = (NodeId, Result<(), Status>);
 
 pub(super) struct Started {
     pub(super) opened: Opened,
@@ -42,16 +48,25 @@ pub(super) struct Started {
     pub(super) numbers: Range<u64>,
 }
 
-/// Takes any content, so that only the files and their checksums are checked.
-struct Unread;
-
-impl Replay for Unread {
-    fn snapshot(&mut self, _: &[u8]) -> Result<(), String> {
+impl Started {
+    /// Ends the start if a peer refuses the node.
+    pub(super) fn heed(&mut self, answers: &[Answer]) -> Result<(), Error> {
+        let is_new = self.meta.first_members.is_none();
+        for refusal in answers.iter().filter_map(|(_, answer)| answer.as_ref().err()) {
+            match refusal.code() {
+                // A peer with a wrong config must not keep an old member down. They refuse each other's streams.
+                Code::Aborted if is_new => return Err(Error::Setup(reason(refusal))),
+                Code::DataLoss => return Err(self.meta.refuse(reason(refusal))),
+                _ => {}
+            }
+        }
         Ok(())
     }
 
-    fn record(&mut self, _: &[u8]) -> Result<(), String> {
-        Ok(())
+    /// Binds a new folder to its first members. The node takes part from here on.
+    pub(super) fn begin(&mut self, members: &FirstMembers) -> Result<(), Error> {
+        self.meta.first_members = Some(members.text.clone());
+        self.meta.write()
     }
 }
 
@@ -61,6 +76,12 @@ impl Start<'_> {
         let own = self.stored(self.data, id.0).transpose()?;
         self.check_first_members(own.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, meta)) = own else { return self.join(replaced_disk, replay) };
+        if meta.restored.as_ref().is_some_and(|restored| !restored.is_finished) {
+            return Err(Error::Setup(format!(
+                "the restore of {} did not finish. Empty that folder, and run `synod admin restore` again",
+                self.data.display()
+            )));
+        }
         let is_asked = replaced_disk > Some(identity.disk);
         if is_asked && (meta.refused.is_some() || !self.is_sound()?) {
             set_aside(self.data, identity.disk).map_err(Error::file(self.data))?;
@@ -103,7 +124,7 @@ impl Start<'_> {
                 false => Err(Error::Setup(self.members.differ((&folder, stored), ("the config", ours)))),
             }
         };
-        if let Some(stored) = own.and_then(|meta| meta.first_members.as_ref()) {
+        if let Some(stored) = own.and_then(Meta::bound_to) {
             return check(self.data, stored);
         }
         self.options.config.nodes.iter().try_for_each(|peer| {
@@ -118,9 +139,9 @@ impl Start<'_> {
             Err(Error::Log(LogError::Damaged { .. })) => Ok(false),
             Err(error) => Err(error),
             Ok(Started { opened, greeting, .. }) => Ok(opened.log.records() > 0
-                && (self.greet)(&greeting, PING_TIMEOUT)?
-                    .iter()
-                    .all(|refusal| refusal.code() != Code::DataLoss)),
+                && (self.greet)(&greeting, PING_TIMEOUT)?.iter().all(|(_, answer)| {
+                    !answer.as_ref().is_err_and(|refusal| refusal.code() == Code::DataLoss)
+                })),
         }
     }
 
@@ -128,18 +149,21 @@ impl Start<'_> {
     /// an old copy could answer clients, before a refusal arrives.
     fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
         let mut started = self.boot(replaced_disk, replay)?;
-        let is_new = started.meta.first_members.is_none();
-        for refusal in (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })? {
-            match refusal.code() {
-                // A peer with a wrong config must not keep an old member down. They refuse each other's streams.
-                Code::Aborted if is_new => return Err(Error::Setup(reason(&refusal))),
-                Code::DataLoss => return Err(started.meta.refuse(reason(&refusal))),
-                _ => {}
-            }
+        let (id, is_new) = (self.options.id, started.meta.first_members.is_none());
+        let is_empty = started.opened.log.records() == 0;
+        if is_empty && started.opened.identity.disk > 0 && self.options.algorithm == "raft" {
+            warn(&format!(
+                "{id} has a replaced disk, and joins only through a leader. If most nodes have lost their folders, nobody will lead: \
+                 `synod admin restore` makes a new cluster from a surviving folder or from a backup"
+            ));
         }
+        if is_new && is_empty && self.begins_with_all {
+            // `wait_for_all` greets the peers.
+            return Ok(started);
+        }
+        started.heed(&(self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })?)?;
         if is_new {
-            started.meta.first_members = Some(self.members.text.clone());
-            started.meta.write()?;
+            started.begin(self.members)?;
         }
         Ok(started)
     }
@@ -161,6 +185,9 @@ impl Start<'_> {
         meta.stamp(boots);
         let numbers = meta.reserve_numbers()?;
         let Owner { cluster, algorithm, .. } = owner;
+        // A replaced disk and a new spare get all their data from their peers, so they fit whatever those began with.
+        let began_empty = (disk == 0 && self.members.ids.contains(id)).then(String::new);
+        let began_with = meta.restored.as_ref().map(|restored| restored.digest.clone()).or(began_empty);
         let greeting = Greeting {
             hello: Hello { cluster, algorithm, from: id.0, to: 0, disk, folder, boots },
             origin: Origin {
@@ -168,6 +195,7 @@ impl Start<'_> {
                 stamps: meta.stamps.clone().into_iter().collect(),
                 records,
                 is_probe: false,
+                began_with,
             },
         };
         Ok(Started { opened, meta, greeting, numbers })

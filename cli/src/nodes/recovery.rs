@@ -1,0 +1,153 @@
+//! `synod admin backup` and `synod admin restore`.
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anstream::println;
+use anyhow::anyhow;
+use bytesize::ByteSize;
+use clap::Subcommand;
+use synod_lab::{
+    again::{program, word},
+    restore::{RESTORABLE, Restorable},
+};
+use synod_protocol::NodeId;
+use synod_runtime::{
+    Client, Config, Error,
+    backup::{self, Source},
+    driver::Salvaged,
+};
+
+use super::{ConfigArg, node_id, settings};
+use crate::{algorithms, exit::Exit, failure::Failure, verbs::grouped};
+
+const RESTORE_EXAMPLES: &str = "\
+Examples:
+  synod admin restore monday.backup --check                     reads it, and writes nothing
+  synod admin restore monday.backup --config new.toml           the folders of all nodes, on this machine
+  synod admin restore old/n3 --config new.toml --id 2           the folder of n2, from a surviving folder
+
+The config needs a name that no cluster has had, and may have other nodes. Restore all nodes from the same source before you start any.";
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Task {
+    /// Write all keys of a running cluster to a file
+    Backup {
+        /// An earlier backup in this file is replaced when the new one is complete
+        file: PathBuf,
+    },
+    /// Make the data folders of a new cluster from a backup, or from one surviving data folder
+    #[command(after_help = RESTORE_EXAMPLES)]
+    Restore {
+        /// The backup, or the data folder of a node that is down. It is not changed
+        source: PathBuf,
+        /// Only the folders of these nodes [default: all nodes of the config]
+        #[arg(long, value_name = "N", value_parser = node_id, value_delimiter = ',')]
+        id: Vec<u32>,
+        /// Only read the source, and say what it holds
+        #[arg(long, conflicts_with = "id")]
+        check: bool,
+    },
+}
+
+pub(super) fn carry_out(task: &Task, config: &ConfigArg, patience: Duration) -> Result<Exit, Failure> {
+    match task {
+        Task::Backup { file } => take(&config.read()?, file, patience)?,
+        Task::Restore { source: path, check: true, .. } => {
+            let source = Source::open(path)?;
+            salvage(&source, path, restorable(&source.identity.algorithm)?)?;
+        }
+        Task::Restore { source, id, .. } => restore(source, config, id)?,
+    }
+    Ok(Exit::Holds)
+}
+
+pub(super) fn find(algorithm: &str) -> Option<&'static Restorable> {
+    RESTORABLE.iter().find(|it| it.name == algorithm)
+}
+
+fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
+    find(algorithm).ok_or_else(|| {
+        let names: Vec<_> = RESTORABLE.iter().map(|it| it.name).collect();
+        let names = if names.is_empty() { "no algorithm".to_owned() } else { names.join(", ") };
+        Failure::usage(anyhow!(
+            "a cluster of {} cannot be backed up or restored. That needs the replicated key-value store, which this program has for \
+             {names}",
+            algorithm.escape_debug()
+        ))
+    })
+}
+
+fn take(config: &Config, file: &Path, patience: Duration) -> Result<(), Failure> {
+    let algorithm = config.algorithm.clone().map_or_else(|| ask_for_algorithm(config, patience), Ok)?;
+    let (id, bytes) = backup::take(config, &(restorable(&algorithm)?.read)(), file, patience)?;
+    println!("{} has a backup of {}: {} from {id}", file.display(), config.name, ByteSize(bytes));
+    Ok(())
+}
+
+fn ask_for_algorithm(config: &Config, patience: Duration) -> Result<String, Failure> {
+    let (client, began) = (Client::new(config)?, std::time::Instant::now());
+    loop {
+        let statuses = client.statuses();
+        if let Some(status) = statuses.iter().flatten().next() {
+            return Ok(status.algorithm.clone());
+        }
+        let whys: Vec<_> = statuses.into_iter().filter_map(Result::err).collect();
+        let heard = config.nodes.iter().zip(&whys).map(|(node, why)| format!("\n  {}: {why}", node.address));
+        let error = anyhow!(
+            "no node is reached; is the cluster up, and is this its config?{}",
+            String::from_iter(heard)
+        );
+        if whys.iter().all(|why| Client::is_of_another_cluster(why)) {
+            return Err(Failure::usage(error));
+        }
+        if began.elapsed() > patience {
+            return Err(Failure::environment(error));
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// Reads the source, and prints what it holds.
+fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salvaged, Error> {
+    let mut log = (algorithm.salvage)();
+    source.replay(&mut *log)?;
+    let salvaged = log.finish().map_err(|why| Error::Setup(format!("{}: {why}", path.display())))?;
+    let (node, cluster) = (source.identity.node, source.identity.cluster.escape_debug());
+    let kind = source.taken.map_or("the data folder of".to_owned(), |taken| {
+        format!("a backup of {} from", humantime::format_rfc3339_seconds(taken))
+    });
+    println!("{} is {kind} n{node} of the {} cluster {cluster}", path.display(), algorithm.name);
+    println!(
+        "keys: {}; up to {}; digest {:016x}",
+        grouped(salvaged.keys),
+        salvaged.position,
+        salvaged.digest
+    );
+    Ok(salvaged)
+}
+
+fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {
+    let (config, source) = (config_arg.read()?, Source::open(path)?);
+    let algorithm = restorable(&source.identity.algorithm)?;
+    let absent = || Failure::usage(anyhow!("this program runs no nodes of {}", algorithm.name));
+    let place = config_arg.path().display().to_string();
+    let node_config = settings(algorithms::find(algorithm.name).ok_or_else(absent)?, &config, &place)?;
+    let mut ids: Vec<_> = match ids {
+        [] => config.nodes.iter().map(|node| node.id).collect(),
+        ids => ids.iter().copied().map(NodeId).collect(),
+    };
+    ids.sort();
+    ids.dedup();
+    backup::restore(&source.identity, (&config, &node_config), &ids, || salvage(&source, path, algorithm))?;
+    for member in ids.iter().filter_map(|id| config.member(*id)) {
+        println!("{} is the data folder of {} of {}", member.data.display(), member.id, config.name);
+    }
+    if source.taken.is_none() {
+        println!("A single folder lacks the writes that were acknowledged without its node.");
+    }
+    let start = format!("{} node {} --id N --config {}", program(), algorithm.name, word(&place));
+    println!("When all nodes are restored from this source, start each: {start}");
+    Ok(())
+}

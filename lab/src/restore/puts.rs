@@ -1,0 +1,63 @@
+//! A store as the puts that fill an empty one.
+use std::hash::{Hash, Hasher};
+
+use serde::Serialize;
+use serde_json::Value as Json;
+use synod_kv::{Command, Op, Snapshot, Store, Value};
+use synod_protocol::{ClientId, Digest, NodeId, weight};
+use synod_runtime_driver::{FirstRecords, Salvaged};
+
+/// The puts are the calls of this client. No cluster has a node 0, so no real call has this client.
+pub(super) const CLIENT: ClientId = ClientId::of_node(NodeId(0));
+/// A record takes no further put when it has so many bytes.
+const RECORD_BYTES: usize = 1 << 20;
+
+/// Puts with their numbers, which count from 1. A put's number is also its place in the new log.
+pub(super) type Batch = Vec<(u64, Command)>;
+
+/// Writes the batches as the first records of one node of a cluster with these settings.
+pub(super) type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
+
+pub(super) fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
+    // Only a store from before there were names can be above the limit. With names, it would refuse some of its own puts.
+    let (pairs, keeps_names) = (store.snapshot(), store.bytes() <= Store::MOST_BYTES);
+    let mut digest = Digest::new(0);
+    pairs.hash(&mut digest);
+    Salvaged {
+        keys: store.len() as u64,
+        position,
+        digest: digest.finish(),
+        seed: Box::new(move |settings, id, records| {
+            seed(settings, id, &mut batches(puts(&pairs, keeps_names)), records);
+        }),
+    }
+}
+
+/// A key with a name comes twice among the pairs: with its name, and then with its value.
+fn puts(pairs: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
+    pairs.0.chunk_by(|one, next| one.0 == next.0).filter_map(move |of_a_key| match of_a_key {
+        [(_, Value::Text(name)), (_, value)] if keeps_names => {
+            Some(Command::named(name, Op::Put(value.clone())))
+        }
+        _ => of_a_key.last().map(|(key, value)| Command::Put { key: *key, value: value.clone() }),
+    })
+}
+
+fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
+    let mut numbered = (1..).zip(puts);
+    std::iter::from_fn(move || {
+        let (mut batch, mut bytes) = (Batch::new(), 0);
+        while bytes < RECORD_BYTES
+            && let Some((number, put)) = numbered.next()
+        {
+            bytes += weight(&put);
+            batch.push((number, put));
+        }
+        (!batch.is_empty()).then_some(batch)
+    })
+}
+
+/// Makes a read of any key, in the JSON of an algorithm's requests.
+pub(super) fn read<R: From<Command> + Serialize>() -> String {
+    serde_json::to_string(&R::from(Command::Get { key: 0 })).unwrap_or_default()
+}

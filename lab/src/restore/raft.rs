@@ -1,0 +1,66 @@
+//! Raft: the store after the last entry of a log, and a log of puts in term 1.
+use serde_json::Value as Json;
+use synod_kv::Command;
+use synod_protocol::{Algorithm, Data, Effects, Input, NodeId, Shared, Time};
+use synod_raft::{
+    Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Settings, Term, Timer,
+};
+use synod_runtime_driver::{FirstRecords, Salvaged, salvage};
+
+use super::{
+    Restorable,
+    puts::{self, Batch, CLIENT},
+};
+use crate::raft::{FullNode, FullRaft};
+
+pub(super) const RAFT: Restorable = Restorable {
+    name: FullRaft::NAME,
+    read: puts::read::<Request<Command>>,
+    salvage: || salvage::<FullNode>(FullRaft::config(1), read),
+};
+
+/// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower boots from the log, and
+/// hears that all of it is committed. Sessions then keep a repeated call from taking effect twice, as in the old cluster.
+fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
+    let (follower, leader) = (NodeId(1), NodeId(2));
+    let (term, last) = (durable.current_term, durable.log.last());
+    let mut settings = Settings::new([follower, leader]);
+    settings.snapshot_after_bytes = None;
+    let mut effects = Effects::<FullNode>::default();
+    let mut server = effects.boot(Time::ZERO, follower, &settings, durable);
+    let heartbeat = RaftMessage { term, body: Body::Heartbeat { committed: last, round: 0 } };
+    effects.step(Time::ZERO, &mut server, &Input::Message(leader, heartbeat));
+    while server.last_applied() < last.last_log_index {
+        let applied = server.last_applied();
+        effects.step(Time::ZERO, &mut server, &Input::Timer(Timer::Apply));
+        if server.last_applied() == applied {
+            return Err(format!("its entries after {applied} cannot be applied"));
+        }
+    }
+    let position = format!("term {}, entry {}", last.last_log_term, last.last_log_index);
+    // A clone shares the values, and the log is freed before they are copied.
+    let store = server.state_machine().clone();
+    drop(server);
+    Ok(puts::salvaged(&store, position, seed))
+}
+
+fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: &mut FirstRecords<'_>) {
+    first_log(batches, &mut |record| records.write(&record));
+}
+
+/// All servers get the same entries of term 1. The first leader has a later term, and commits them with its first entry.
+pub(super) fn first_log<C: Data>(
+    batches: &mut dyn Iterator<Item = Vec<(u64, C)>>,
+    write: &mut dyn FnMut(Record<C>),
+) {
+    let term = Term(1);
+    write(Record::Vote { current_term: term, voted_for: None });
+    let entry = |(number, command): (u64, C)| Entry {
+        term,
+        payload: Payload::Command { client: CLIENT, number, command: Shared::new(command) },
+    };
+    for batch in batches {
+        let after = Index(batch[0].0 - 1);
+        write(Record::Append { after, entries: batch.into_iter().map(entry).collect() });
+    }
+}

@@ -1,0 +1,75 @@
+//! Turns the log of one node into the first records of the nodes of a new cluster.
+use serde_json::Value as Json;
+use synod_protocol::{Data, Node, NodeId};
+use synod_runtime_log::{Replay, codec, frame};
+
+use crate::{Setup, driver::Replaying};
+
+/// A log that is being read for the data in it. No node boots from this log.
+pub trait Salvage: Replay {
+    /// # Errors
+    /// The log holds no data of clients.
+    fn finish(self: Box<Self>) -> Result<Salvaged, String>;
+}
+
+/// The data of a cluster, without its members, votes and sessions.
+pub struct Salvaged {
+    pub keys: u64,
+    /// Says how far the log went, so that an operator can compare two folders: `term 3, entry 120`.
+    pub position: String,
+    /// Equal data has equal digests, and gives equal first records.
+    pub digest: u64,
+    pub seed: Seed,
+}
+
+/// Writes the first records of one node of a new cluster that has these settings.
+pub type Seed = Box<dyn Fn(&Json, NodeId, &mut FirstRecords<'_>)>;
+
+/// The log of a new node.
+pub struct FirstRecords<'a> {
+    records: u64,
+    commit: &'a mut dyn FnMut(&[u8], u64),
+}
+
+impl<'a> FirstRecords<'a> {
+    /// `commit` gets the frame of each record, and the number of all records so far.
+    pub fn new(commit: &'a mut dyn FnMut(&[u8], u64)) -> Self {
+        FirstRecords { records: 0, commit }
+    }
+
+    pub fn write(&mut self, record: &impl Data) {
+        let mut bytes = Vec::new();
+        frame::append(&mut bytes, self.records, |bytes| codec::write(bytes, record));
+        self.records += 1;
+        (self.commit)(&bytes, self.records);
+    }
+}
+
+/// Reads a log as a node with this config would, and hands its durable state to `finish`.
+pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage> {
+    let setup = Setup::<N> { config, leads: |_| false, tracer: None };
+    Box::new(Salvaging { log: Replaying { setup, durable: N::Durable::default() }, finish })
+}
+
+type Finish<N> = fn(<N as Node>::Durable) -> Result<Salvaged, String>;
+
+struct Salvaging<N: Node> {
+    log: Replaying<N>,
+    finish: Finish<N>,
+}
+
+impl<N: Node> Replay for Salvaging<N> {
+    fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
+        self.log.snapshot(content)
+    }
+
+    fn record(&mut self, content: &[u8]) -> Result<(), String> {
+        self.log.record(content)
+    }
+}
+
+impl<N: Node> Salvage for Salvaging<N> {
+    fn finish(self: Box<Self>) -> Result<Salvaged, String> {
+        (self.finish)(self.log.durable)
+    }
+}

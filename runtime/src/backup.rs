@@ -1,0 +1,148 @@
+//! Backups: a copy of one node's log, taken after that node has answered a linearizable read. docs/recovery.md has the format.
+//!
+//! | file | job |
+//! |---|---|
+//! | `backup/archive.rs` | the file of a backup: how a running node's folder becomes one, and how one is checked |
+//! | `backup/source.rs` | reads the log in a backup or in a surviving data folder, and changes neither |
+//! | `node/backups.rs` | the service of a node |
+//! | `node/restore.rs` | writes the data folders of a new cluster |
+use std::{
+    fs::{self, File, OpenOptions},
+    io::Write,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use synod_protocol::NodeId;
+use synod_runtime_log::Replay;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::{Code, Status, Streaming};
+
+use crate::{
+    Config, Error, Member, certs,
+    error::reason,
+    proto::{Piece, TakeRequest, backup_client::BackupClient},
+    tls::{self, Tls},
+};
+
+pub(crate) mod archive;
+mod source;
+
+pub use crate::node::restore::restore;
+pub use source::Source;
+
+/// Either side gives a backup up when the other one is silent for so long.
+pub(crate) const SILENCE: Duration = Duration::from_secs(60);
+/// A node has this long to answer its read. Then the next node is asked.
+const TRY: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// Takes any content, so that only the files and their checksums are checked.
+pub(crate) struct Unread;
+
+impl Replay for Unread {
+    fn snapshot(&mut self, _: &[u8]) -> Result<(), String> {
+        Ok(())
+    }
+
+    fn record(&mut self, _: &[u8]) -> Result<(), String> {
+        Ok(())
+    }
+}
+
+/// Writes a backup of a running cluster, and returns the node that it is from and its length. `read` is a linearizable read of the
+/// algorithm, in JSON. The file is whole and checked, or is as it was before.
+///
+/// # Errors
+/// No node begins a backup within `patience`, the transfer breaks, or the file cannot be written.
+pub fn take(config: &Config, read: &str, path: &Path, patience: Duration) -> Result<(NodeId, u64), Error> {
+    if path.exists() && !archive::is_backup(path) {
+        return Err(Error::Setup(format!("{} exists, and is no backup; name another file", path.display())));
+    }
+    let mut aside = Aside::create(path)?;
+    let (id, bytes) = crate::runtime()?.block_on(async {
+        let (id, mut pieces) = begin(config, read, patience).await?;
+        let broken = |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
+        let mut length = 0;
+        loop {
+            let piece =
+                timeout(SILENCE, pieces.message()).await.map_err(|_| broken("it is silent".into()))?;
+            let Some(Piece { bytes }) = piece.map_err(|status| broken(reason(&status)))? else {
+                return Ok::<_, Error>((id, length));
+            };
+            aside.file.write_all(&bytes).map_err(Error::file(path))?;
+            length += bytes.len() as u64;
+        }
+    })?;
+    let unsound =
+        |error| Error::Machine(format!("the backup from {id} is not sound, and is not kept: {error}"));
+    Source::open(&aside.path).and_then(|source| source.replay(&mut Unread)).map_err(unsound)?;
+    aside.replace(path).map_err(Error::file(path))?;
+    Ok((id, bytes))
+}
+
+/// Asks the nodes in turn, until one begins to send.
+async fn begin(config: &Config, read: &str, patience: Duration) -> Result<(NodeId, Streaming<Piece>), Error> {
+    let (tls, deadline) = (Tls::read(config, certs::CLIENT)?, Instant::now() + patience);
+    loop {
+        let (mut heard, mut is_hopeless) = (String::new(), true);
+        for Member { id, address, .. } in &config.nodes {
+            let endpoint = tls::endpoint(config, tls.as_ref(), *id, address)?.keep_alive_timeout(SILENCE);
+            let request = TakeRequest { cluster: config.name.clone(), read: read.to_owned() };
+            let answer = timeout(TRY, BackupClient::new(endpoint.connect_lazy()).take(request)).await;
+            let status = match answer.unwrap_or_else(|_| Err(Status::unavailable("it does not answer"))) {
+                Ok(pieces) => return Ok((*id, pieces.into_inner())),
+                Err(status) => status,
+            };
+            let why = match status.code() {
+                Code::Unimplemented => "it is of a release without backups; upgrade it".to_owned(),
+                _ => reason(&status),
+            };
+            heard += &format!("\n  {address}: {why}");
+            is_hopeless &=
+                [Code::Unimplemented, Code::PermissionDenied, Code::InvalidArgument].contains(&status.code());
+        }
+        if is_hopeless {
+            return Err(Error::Setup(format!("the nodes refuse a backup:{heard}")));
+        }
+        if Instant::now() > deadline {
+            return Err(Error::Machine(format!(
+                "no node can vouch for all acknowledged writes. If the cluster will not serve again, `synod admin restore` takes the \
+                 data folder of a stopped node.{heard}"
+            )));
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// A file beside the backup's place. It is removed unless it takes that place.
+struct Aside {
+    path: PathBuf,
+    file: File,
+}
+
+impl Aside {
+    fn create(place: &Path) -> Result<Aside, Error> {
+        let mut path = place.as_os_str().to_owned();
+        path.push(format!(".{}.partial", std::process::id()));
+        let mut options = OpenOptions::new();
+        // A backup has all values in the clear.
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        let file = options.write(true).create(true).truncate(true).open(&path).map_err(Error::file(place))?;
+        Ok(Aside { path: path.into(), file })
+    }
+
+    fn replace(&self, place: &Path) -> std::io::Result<()> {
+        self.file.sync_all()?;
+        fs::rename(&self.path, place)?;
+        let folder = place.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
+    }
+}
+
+impl Drop for Aside {
+    fn drop(&mut self) {
+        let _ = fs::remove_file(&self.path);
+    }
+}

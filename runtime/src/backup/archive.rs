@@ -1,0 +1,155 @@
+//! The file of a backup: a line with the format, a line of JSON that lists the files of a log, those files, and a SHA-256 of it all.
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::{self, BufRead, BufReader, Cursor, Read},
+    ops::Range,
+    path::Path,
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
+use serde::{Deserialize, Serialize};
+use synod_runtime_log::segment::FRAMES;
+
+const MAGIC: &str = "synod-backup ";
+const FORMAT: &str = "1";
+const PIECE_BYTES: u64 = 1 << 20;
+const MOST_MANIFEST_BYTES: u64 = 16 << 20;
+
+#[derive(Serialize, Deserialize)]
+struct Manifest {
+    /// The seconds since 1970 on the node's clock.
+    taken: u64,
+    files: Vec<Listed>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Listed {
+    name: String,
+    bytes: u64,
+}
+
+/// Lists the files of a data folder that make up its log. The others say how the node stands with its peers.
+pub(super) fn log_files(data: &Path) -> io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(data)? {
+        let name = entry?.file_name().to_string_lossy().into_owned();
+        let is_of_the_log = name == "identity" || name.starts_with("log-") || name.starts_with("snapshot-");
+        names.extend((is_of_the_log && !name.ends_with(".new")).then_some(name));
+    }
+    names.sort();
+    Ok(names)
+}
+
+/// The pieces of a backup that are not sent yet.
+pub(crate) struct Pieces {
+    /// The next part is the last one of this list.
+    parts: Vec<Box<dyn Read + Send>>,
+    /// `None`: the checksum has been sent.
+    checksum: Option<Context>,
+}
+
+impl Pieces {
+    /// Opens the log of a running node as a crash at this moment would leave it. An open file outlives its name, so the node may go on
+    /// and replace any of the files.
+    pub(crate) fn of(data: &Path) -> io::Result<Pieces> {
+        for _ in 0..1_000 {
+            let names = log_files(data)?;
+            let opened: io::Result<Vec<_>> = names.iter().map(|name| open(data, name)).collect();
+            // The node makes a segment before it seals the one before, so an unchanged list has the successor of each sealed segment.
+            if log_files(data)? != names {
+                continue;
+            }
+            let (files, mut parts): (Vec<_>, Vec<_>) = opened?.into_iter().unzip();
+            let taken = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+            let head = format!("{MAGIC}{FORMAT}\n{}\n", serde_json::to_string(&Manifest { taken, files })?);
+            parts.reverse();
+            parts.push(Box::new(Cursor::new(head)));
+            return Ok(Pieces { parts, checksum: Some(Context::new(&SHA256)) });
+        }
+        Err(io::Error::other("its files change too fast"))
+    }
+
+    /// Reads the next piece. `None`: the backup is complete.
+    pub(crate) fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
+        while let Some((part, checksum)) = self.parts.last_mut().zip(self.checksum.as_mut()) {
+            let mut piece = Vec::new();
+            if part.take(PIECE_BYTES).read_to_end(&mut piece)? > 0 {
+                checksum.update(&piece);
+                return Ok(Some(piece));
+            }
+            self.parts.pop();
+        }
+        Ok(self.checksum.take().map(|checksum| checksum.finish().as_ref().to_vec()))
+    }
+}
+
+/// The marks of a segment are read before its length and its frames, so they promise no record that the copy lacks.
+fn open(data: &Path, name: &str) -> io::Result<(Listed, Box<dyn Read + Send>)> {
+    let (file, mut marks) = (File::open(data.join(name))?, Vec::new());
+    (&file).take(FRAMES as u64).read_to_end(&mut marks)?;
+    let bytes = file.metadata()?.len();
+    Ok((Listed { name: name.to_owned(), bytes }, Box::new(Cursor::new(marks).chain(file).take(bytes))))
+}
+
+pub(super) fn is_backup(path: &Path) -> bool {
+    let mut magic = [0; MAGIC.len()];
+    path.is_file()
+        && File::open(path).and_then(|mut file| file.read_exact(&mut magic)).is_ok()
+        && magic == MAGIC.as_bytes()
+}
+
+/// The contents of a backup whose checksum is right.
+pub(super) struct Checked {
+    pub(super) taken: u64,
+    /// The place of each file in the backup.
+    pub(super) files: BTreeMap<String, Range<u64>>,
+}
+
+/// Reads a whole backup. An error of the kind [`io::ErrorKind::InvalidData`] says what is wrong with it.
+pub(super) fn check(path: &Path) -> io::Result<Checked> {
+    let invalid = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why);
+    let damaged = || invalid("the backup is damaged or cut short; take another copy of it");
+    if !is_backup(path) {
+        return Err(invalid("this is neither a file of `synod admin backup` nor a data folder"));
+    }
+    let file = File::open(path)?;
+    let content = file.metadata()?.len().saturating_sub(SHA256_OUTPUT_LEN as u64);
+    let mut reader = BufReader::with_capacity(PIECE_BYTES as usize, file).take(content);
+    let (mut first, mut manifest) = (Vec::new(), Vec::new());
+    (&mut reader).take(32).read_until(b'\n', &mut first)?;
+    let format = first.strip_prefix(MAGIC.as_bytes()).and_then(|rest| rest.strip_suffix(b"\n"));
+    let format = String::from_utf8_lossy(format.ok_or_else(damaged)?);
+    if format != FORMAT {
+        let format = format.escape_debug();
+        let why =
+            format!("the backup has format {format}, and this program reads {FORMAT}: use a later release");
+        return Err(invalid(&why));
+    }
+    (&mut reader).take(MOST_MANIFEST_BYTES).read_until(b'\n', &mut manifest)?;
+
+    let mut checksum = Context::new(&SHA256);
+    checksum.update(&first);
+    checksum.update(&manifest);
+    while let piece @ [_, ..] = reader.fill_buf()? {
+        checksum.update(piece);
+        let length = piece.len();
+        reader.consume(length);
+    }
+    let mut written = Vec::new();
+    reader.into_inner().read_to_end(&mut written)?;
+    if checksum.finish().as_ref() != written {
+        return Err(damaged());
+    }
+
+    let mut end = (first.len() + manifest.len()) as u64;
+    let Manifest { taken, files } = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
+    let place = |Listed { name, bytes }| {
+        let start = end;
+        end = start.saturating_add(bytes);
+        (name, start..end)
+    };
+    let files = files.into_iter().map(place).collect();
+    if end == content { Ok(Checked { taken, files }) } else { Err(damaged()) }
+}

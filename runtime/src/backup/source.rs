@@ -1,0 +1,144 @@
+//! Reads the log in a backup or in a surviving data folder. That may be the last copy of the data, so nothing here writes to it.
+use std::{
+    borrow::Cow,
+    collections::BTreeMap,
+    fs::{self, TryLockError},
+    io::{self, Read, Seek, SeekFrom},
+    ops::Range,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use synod_runtime_log::{File, Folder, Identity, Log, LogError, Owner, Replay};
+
+use super::archive;
+use crate::{Error, error::printable};
+
+/// A backup whose checksum is right, or the data folder of a node that is down.
+pub struct Source {
+    /// Says whose log this is.
+    pub identity: Identity,
+    /// When the backup was taken. `None`: the source is a data folder.
+    pub taken: Option<SystemTime>,
+    files: Arc<ReadOnly>,
+    /// The node cannot start while this file is open.
+    _lock: Option<fs::File>,
+}
+
+impl Source {
+    /// # Errors
+    /// The path is neither, the backup is damaged, or the folder's node runs.
+    pub fn open(path: &Path) -> Result<Source, Error> {
+        let refused = |why: &str| Error::Setup(format!("{}: {why}", path.display()));
+        let failed = |error: io::Error| match error.kind() {
+            io::ErrorKind::InvalidData | io::ErrorKind::NotFound => refused(&error.to_string()),
+            _ => Error::file(path)(error),
+        };
+        let part = |path: PathBuf, place| Part { path: Some(path), place };
+        let (mut parts, mut taken, mut lock) = (BTreeMap::new(), None, None);
+        if fs::metadata(path).map_err(failed)?.is_dir() {
+            lock = fs::File::open(path.join("lock")).ok();
+            if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(fs::File::try_lock_shared) {
+                return Err(refused(
+                    "the node of this folder runs; stop it, or take a backup of its cluster",
+                ));
+            }
+            for name in archive::log_files(path).map_err(failed)? {
+                parts.insert(name.clone(), part(path.join(name), 0..u64::MAX));
+            }
+        } else {
+            let checked = archive::check(path).map_err(failed)?;
+            taken = Some(UNIX_EPOCH + Duration::from_secs(checked.taken.min(u32::MAX.into())));
+            parts.extend(checked.files.into_iter().map(|(name, place)| (name, part(path.into(), place))));
+        }
+        let missing = || refused("it has no file `identity`; name the data folder of one node, such as n3");
+        let identity = parts.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
+        let identity = serde_json::from_slice(&identity)
+            .map_err(|error| refused(&format!("its file `identity` is damaged: {error}")))?;
+        Ok(Source { identity, taken, files: Arc::new(ReadOnly { path: path.into(), parts }), _lock: lock })
+    }
+
+    /// Reads the log as its node would at a boot.
+    ///
+    /// # Errors
+    /// The log is damaged, or is of a later release.
+    pub fn replay(&self, replay: &mut dyn Replay) -> Result<(), Error> {
+        let Identity { cluster, algorithm, node, .. } = self.identity.clone();
+        let owner = Owner { cluster, algorithm, node, replaced_disk: None };
+        match Log::open(self.files.clone(), &owner, usize::MAX, replay) {
+            Ok(_) => Ok(()),
+            // The log's own advice is for a node that can catch up from others.
+            Err(LogError::Damaged { path, offset, what }) => Err(Error::Setup(format!(
+                "{}, offset {offset}: {}; take another folder or backup",
+                path.display(),
+                printable(&what)
+            ))),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+/// A folder that drops all writes. Opening a log counts a boot and cuts a torn end off, and needs to read neither back.
+struct ReadOnly {
+    path: PathBuf,
+    parts: BTreeMap<String, Part>,
+}
+
+/// A range of a file on the disk. Without a path it is empty.
+#[derive(Clone, Default)]
+struct Part {
+    path: Option<PathBuf>,
+    place: Range<u64>,
+}
+
+impl Folder for ReadOnly {
+    fn path(&self) -> &Path {
+        &self.path
+    }
+
+    fn names(&self) -> io::Result<Vec<String>> {
+        Ok(self.parts.keys().cloned().collect())
+    }
+
+    fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
+        Ok(Box::new(self.parts.get(name).cloned().unwrap_or_default()))
+    }
+
+    fn rename(&self, _: &str, _: &str) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn remove(&self, _: &str) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl File for Part {
+    fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
+        let at = |offset: usize| self.place.start.saturating_add(offset as u64).min(self.place.end);
+        let mut bytes = Vec::new();
+        if let Some(path) = &self.path {
+            let mut file = fs::File::open(path)?;
+            file.seek(SeekFrom::Start(at(range.start)))?;
+            file.take(at(range.end).saturating_sub(at(range.start))).read_to_end(&mut bytes)?;
+        }
+        Ok(bytes.into())
+    }
+
+    fn write(&mut self, _: usize, _: &[u8]) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn cut(&mut self, _: usize) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,121 @@
+//! The service of `proto/backup.proto`.
+//!
+//! A node answers a read only when its log has every write that was acknowledged before, and a reply leaves only when the records before
+//! it are on the disk. So the files have all those writes once the node itself has answered a read.
+use std::sync::Arc;
+
+use serde_json::Value as Json;
+use synod_protocol::Answer;
+use tokio::{
+    sync::{Semaphore, mpsc, oneshot},
+    task::spawn_blocking,
+    time::timeout,
+};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status};
+
+use super::{ask, calls::Ask, event_loop::Control, members::setting, services::Services};
+use crate::{
+    backup::{SILENCE, archive::Pieces},
+    client::other_cluster,
+    proto::{
+        Piece, TakeRequest,
+        backup_server::{Backup, BackupServer},
+    },
+};
+
+pub(super) struct Service {
+    node: Services,
+    /// A backup keeps removed files on the disk and reads all of them, so a node sends one at a time.
+    turn: Arc<Semaphore>,
+}
+
+pub(super) fn service(node: Services) -> BackupServer<Service> {
+    BackupServer::new(Service { node, turn: Arc::new(Semaphore::new(1)) })
+}
+
+impl Service {
+    /// Returns when this node has answered the read from its own state.
+    async fn read(&self, request: String) -> Result<(), Status> {
+        let id = self.node.facts.id;
+        let elsewhere = || Status::unavailable(format!("{id} is not the leader, or not the tail"));
+        let is_eventual =
+            |name| setting(&self.node.facts.node_config, name).is_some_and(|it| it == "eventual");
+        if is_eventual("reads") || is_eventual("chain.reads") {
+            return Err(Status::invalid_argument(
+                "with `reads = eventual` no server knows that it has all writes; stop the tail, and restore from its data folder",
+            ));
+        }
+        // A server of a chain passes a read on unless it is the tail, and its role changes only with its epoch.
+        let before = self.place_in_chain().await?;
+        if before.as_ref().is_some_and(|(role, _)| role != "tail" && role != "alone") {
+            return Err(elsewhere());
+        }
+        let (reply, answer) = oneshot::channel();
+        self.node.asks.send(Ask { session: None, request, parent: None, reply }).await.map_err(|_| gone())?;
+        let is_answered = matches!(answer.await.map_err(|_| gone())??, (_, Some(Answer::Done(_))));
+        if is_answered && self.place_in_chain().await? == before { Ok(()) } else { Err(elsewhere()) }
+    }
+
+    /// Returns the node's role and epoch, if it is of a chain.
+    async fn place_in_chain(&self) -> Result<Option<(Json, Json)>, Status> {
+        let status = ask(&self.node.control, Control::Status).await.ok_or_else(gone)?;
+        let view: Json = serde_json::from_str(&status.view).unwrap_or_default();
+        let view = view.get("Link").unwrap_or(&view);
+        Ok(view.get("epoch").map(|epoch| (view["role"].clone(), epoch.clone())))
+    }
+}
+
+fn gone() -> Status {
+    Status::unavailable("this node is shutting down")
+}
+
+/// Reads on another thread, so that the node goes on meanwhile.
+async fn from_disk<T: Send + 'static>(
+    read: impl FnOnce() -> std::io::Result<T> + Send + 'static,
+) -> Result<T, Status> {
+    let result = spawn_blocking(read).await.map_err(|_| gone())?;
+    result.map_err(|error| Status::internal(format!("the data folder cannot be read: {error}")))
+}
+
+#[tonic::async_trait]
+impl Backup for Service {
+    type TakeStream = ReceiverStream<Result<Piece, Status>>;
+
+    async fn take(&self, request: Request<TakeRequest>) -> Result<Response<Self::TakeStream>, Status> {
+        let (TakeRequest { cluster, read }, facts) = (request.into_inner(), &self.node.facts);
+        if cluster != facts.config.name {
+            return Err(Status::permission_denied(other_cluster(&facts.config.name, &cluster)));
+        }
+        let busy = |_| Status::resource_exhausted("this node is sending another backup");
+        let turn = self.turn.clone().try_acquire_owned().map_err(busy)?;
+        self.read(read).await?;
+        let (id, data) = (facts.id, facts.config.nodes[facts.id.0 as usize - 1].data.clone());
+        let pieces = from_disk(move || Pieces::of(&data)).await?;
+        let (sender, stream) = mpsc::channel(2);
+        tokio::spawn(async move {
+            match send(pieces, &sender).await {
+                Ok(bytes) => tracing::info!("{id} has sent a backup of {bytes} bytes"),
+                Err(status) => {
+                    tracing::warn!("{id} gives a backup up: {}", status.message());
+                    let _ = timeout(SILENCE, sender.send(Err(status))).await;
+                }
+            }
+            drop(turn);
+        });
+        Ok(Response::new(ReceiverStream::new(stream)))
+    }
+}
+
+async fn send(mut pieces: Pieces, sender: &mpsc::Sender<Result<Piece, Status>>) -> Result<u64, Status> {
+    let mut length = 0;
+    loop {
+        let next;
+        (next, pieces) = from_disk(move || Ok((pieces.read()?, pieces))).await?;
+        let Some(bytes) = next else { return Ok(length) };
+        length += bytes.len() as u64;
+        if !matches!(timeout(SILENCE, sender.send(Ok(Piece { bytes }))).await, Ok(Ok(()))) {
+            return Err(Status::cancelled("the client has gone, or does not read"));
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Writes the data folders of a new cluster from the data of an old one.
+//!
+//! Three rules keep the new cluster apart from everything else:
+//!
+//! 1. It has another name, so its nodes and clients and those of the old cluster refuse each other.
+//! 2. Each folder keeps a digest of the data, and peers compare it. Two different logs would agree in all their terms and indexes.
+//! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before that.
+use std::{fs, path::Path, sync::Arc};
+
+use serde_json::Value as Json;
+use synod_protocol::NodeId;
+use synod_runtime_driver::{FirstRecords, Salvaged};
+use synod_runtime_log::{Identity, Log, Opened, OsFolder, Owner};
+
+use super::{
+    SEGMENT_BYTES,
+    members::FirstMembers,
+    meta::{Meta, Restored},
+};
+use crate::{Config, Error, Member, backup::Unread};
+
+/// Makes the data folders of these nodes of a new cluster, whose settings are `node_config`. `salvage` reads the data of the `old` one,
+/// and is called only if the folders can be made.
+///
+/// # Errors
+/// The cluster has the old name, a folder is not empty or cannot be written, or `salvage` fails.
+pub fn restore(
+    old: &Identity,
+    (config, node_config): (&Config, &Json),
+    ids: &[NodeId],
+    salvage: impl FnOnce() -> Result<Salvaged, Error>,
+) -> Result<(), Error> {
+    if config.name == old.cluster {
+        return Err(Error::Setup(format!(
+            "the config has the name of the old cluster, {}. Give the new cluster a `name` that no cluster has had, so that the \
+             survivors of the old one cannot mix with it",
+            old.cluster
+        )));
+    }
+    let mut members = Vec::<&Member>::new();
+    for id in ids {
+        let member = config.member(*id).ok_or_else(|| Error::Setup(format!("the config has no {id}")))?;
+        check_empty(&member.data)?;
+        if let Some(other) = members.iter().find(|other| other.data == member.data) {
+            return Err(Error::Setup(format!(
+                "{} and {id} have the same data folder, {}. Run this on each node's machine, with that node's --id",
+                other.id,
+                member.data.display()
+            )));
+        }
+        members.push(member);
+    }
+    let salvaged = salvage()?;
+    let first_members = FirstMembers::new(config, &old.algorithm, node_config).text;
+    for Member { id, data, .. } in members {
+        let (cluster, algorithm) = (config.name.clone(), old.algorithm.clone());
+        let owner = Owner { cluster, algorithm, node: id.0, replaced_disk: None };
+        let folder = Arc::new(OsFolder::open(data).map_err(Error::file(data))?);
+        let Opened { mut log, identity, .. } = Log::open(folder, &owner, SEGMENT_BYTES, &mut Unread)?;
+        let mut meta = Meta::read(data, &identity)?;
+        let (digest, first_members) = (format!("{:016x}", salvaged.digest), first_members.clone());
+        let restored = Restored { digest, first_members, is_finished: false };
+        meta.restored = Some(restored.clone());
+        meta.stamp(identity.boots);
+        meta.write()?;
+
+        let mut written = Ok(());
+        let commit = &mut |frames: &[u8], records| {
+            if written.is_ok() {
+                written = log.commit(frames, records);
+            }
+        };
+        (salvaged.seed)(node_config, *id, &mut FirstRecords::new(commit));
+        written.and_then(|()| log.close()).map_err(|error| {
+            let why = std::error::Error::source(&error).map_or(error.to_string(), ToString::to_string);
+            Error::Machine(format!("{}: {why}; empty this folder, and restore {id} again", data.display()))
+        })?;
+        meta.restored = Some(Restored { is_finished: true, ..restored });
+        meta.write()?;
+    }
+    Ok(())
+}
+
+fn check_empty(data: &Path) -> Result<(), Error> {
+    // A new volume has `lost+found`.
+    let is_used = |entry: fs::DirEntry| entry.file_name() != "lost+found" && entry.file_name() != "lock";
+    match fs::read_dir(data).is_ok_and(|entries| entries.flatten().any(is_used)) {
+        true => Err(Error::Setup(format!(
+            "{} is not empty, and a restore overwrites nothing. Move it away, or name another `data` in the config",
+            data.display()
+        ))),
+        false => Ok(()),
+    }
+}

@@ -1,0 +1,156 @@
+//! `begin_with_all`: a node with an empty folder takes no part until it knows that no cluster of its name exists without it.
+//!
+//! The node knows that when every first member has said that it waits too, or when a node that has begun admits it. Until then it answers
+//! each call with UNAVAILABLE, and marks the answer for peers that have the same first members.
+use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
+
+use axum::http::HeaderMap;
+use prost::Message;
+use synod_protocol::NodeId;
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::{TcpListener, TcpStream},
+    sync::mpsc,
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{
+    Status,
+    metadata::{MetadataMap, MetadataValue},
+    service::Routes,
+    transport::{Server, server::Connected},
+};
+
+use super::{
+    event_loop::Control,
+    inbound::{HELLO, ORIGIN},
+    listener,
+    members::FirstMembers,
+    outbound::{self, Greeting},
+    start::{Start, Started},
+};
+use crate::{
+    Error,
+    error::{printable, reason},
+    proto::{Hello, Origin},
+    tls::{PING_TIMEOUT, Tls},
+};
+
+/// An answer with this metadata is from a peer that waits too.
+const WAITS: &str = "synod-waits";
+/// The pause between two rounds of greetings doubles from the first of these to the second.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+
+impl Start<'_> {
+    /// Returns when the node may take part, which most nodes may at once. `false`: the node was told to stop.
+    pub(super) async fn wait_for_all(
+        &self,
+        started: &mut Started,
+        tls: Option<&Tls>,
+        controls: &mut mpsc::UnboundedReceiver<Control>,
+    ) -> Result<bool, Error> {
+        if started.meta.first_members.is_some() {
+            return Ok(true);
+        }
+        let listener = listener::bind(&self.options.config.nodes[self.options.id.0 as usize - 1].listen)?;
+        let routes = routes(Arc::new((started.greeting.clone(), self.members.clone())));
+        let answer = async {
+            match tls {
+                None => serve(listener, routes, |socket| async { Ok(socket) }).await,
+                Some(tls) => serve(listener, routes, |socket| tls.acceptor.accept(socket)).await,
+            }
+        };
+        tokio::select! {
+            waited = self.greet_until_admitted(started, tls) => waited.map(|()| true),
+            Some(Control::Stop) = controls.recv() => Ok(false),
+            () = answer => Ok(false),
+        }
+    }
+
+    async fn greet_until_admitted(&self, started: &mut Started, tls: Option<&Tls>) -> Result<(), Error> {
+        let (id, config) = (self.options.id, &self.options.config);
+        let mut missing: BTreeSet<NodeId> = self.members.ids.iter().copied().filter(|it| *it != id).collect();
+        let (mut pause, mut told) = (PAUSES.0, String::new());
+        loop {
+            let answers = outbound::greet(config, tls, &started.greeting, PING_TIMEOUT).await?;
+            started.heed(&answers)?;
+            let mut reasons = BTreeSet::new();
+            for (peer, answer) in answers {
+                match answer {
+                    Ok(()) => missing.clear(),
+                    Err(status) if status.metadata().contains_key(WAITS) => drop(missing.remove(&peer)),
+                    Err(status) => drop(reasons.insert(format!(". {peer}: {}", reason(&status)))),
+                }
+            }
+            if missing.is_empty() {
+                return started.begin(self.members);
+            }
+            let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
+            let line = format!(
+                "{id} has an empty data folder, and waits for {names}: with `begin_with_all`, a new cluster needs all its first members{}",
+                String::from_iter(reasons)
+            );
+            // Nodes that start together are not all up at once, which is no news.
+            if pause == PAUSES.1 && line != told {
+                tracing::warn!("{line}");
+                told = line;
+            }
+            sleep(pause).await;
+            pause = PAUSES.1.min(pause * 2);
+        }
+    }
+}
+
+fn routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
+    let answer = move |headers: HeaderMap| {
+        let status = refusal(&MetadataMap::from_headers(headers), &own.0.hello, &own.1);
+        std::future::ready(status.into_http::<axum::body::Body>())
+    };
+    axum::Router::new().fallback(answer).into()
+}
+
+fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Status {
+    let bytes = |name| metadata.get_bin(name)?.to_bytes().ok();
+    let hello = bytes(HELLO).and_then(|bytes| Hello::decode(bytes).ok());
+    let origin = bytes(ORIGIN).and_then(|bytes| Origin::decode(bytes).ok());
+    let (id, cluster) = (NodeId(own.from), &own.cluster);
+    let mut status =
+        Status::unavailable(format!("{id} of {cluster} waits for the first members of its cluster"));
+    let is_meant = |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
+    if let Some((hello, origin)) = hello.filter(is_meant).zip(origin) {
+        if origin.first_members != members.text {
+            let (peer, theirs) = (NodeId(hello.from).to_string(), printable(&origin.first_members));
+            return Status::aborted(members.differ((&id.to_string(), &members.text), (&peer, &theirs)));
+        }
+        status.metadata_mut().insert(WAITS, MetadataValue::from_static("true"));
+    }
+    status
+}
+
+/// Answers until it is dropped. The port is free then, and the open connections are closed, so that their clients find the real node.
+async fn serve<S, F>(listener: TcpListener, routes: Routes, handshake: impl Fn(TcpStream) -> F)
+where
+    S: AsyncRead + AsyncWrite + Connected + Unpin + Send + 'static,
+    F: Future<Output = io::Result<S>> + Send + 'static,
+{
+    let (connections, incoming) = mpsc::channel::<io::Result<S>>(16);
+    let (_running, stopped) = tokio::sync::oneshot::channel::<()>();
+    let stopped = async move { drop(stopped.await) };
+    let server = Server::builder().add_routes(routes);
+    tokio::spawn(server.serve_with_incoming_shutdown(ReceiverStream::new(incoming), stopped));
+    let mut handshakes = JoinSet::new();
+    loop {
+        let Ok((socket, _)) = listener.accept().await else {
+            sleep(PAUSES.0).await;
+            continue;
+        };
+        while handshakes.try_join_next().is_some() {}
+        let (handshake, connections) = (timeout(5 * PING_TIMEOUT, handshake(socket)), connections.clone());
+        handshakes.spawn(async move {
+            if let Ok(Ok(socket)) = handshake.await {
+                let _ = connections.send(Ok(socket)).await;
+            }
+        });
+    }
+}
