@@ -14,13 +14,17 @@ use std::{
 };
 
 use synod_protocol::{ClientId, NodeId, Time, stir};
-use tokio::time::{Instant, sleep};
+use tokio::{
+    task::spawn_blocking,
+    time::{Instant, sleep},
+};
 
 use crate::{Config, Error, Launch, Local, client::Connections};
 
 mod clients;
 mod nemesis;
 mod mistakes;
+mod added;
 mod proxy;
 
 pub use nemesis::Fault;
@@ -91,18 +95,22 @@ pub struct Witness {
 /// # Errors
 /// The cluster cannot be started or reached.
 pub fn run(mut plan: Plan, tell: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
-    let own = plan.own.take();
-    let local = own.as_ref().map(|(launch, _)| Local::start(launch.clone(), &plan.config)).transpose()?;
     crate::runtime()?.block_on(async {
+        let mut own = None;
+        if let Some((launch, proxies)) = plan.own.take() {
+            // New nodes wait for each other, so the proxies have to forward while another thread waits for the nodes.
+            let (links, start) = (proxies.start(), (launch.clone(), plan.config.clone()));
+            let local = spawn_blocking(move || Local::start(start.0, &start.1)).await;
+            own = Some((launch, local.expect("starting nodes does not panic")?, links));
+        }
         let connections = Connections::new(&plan.config)?;
         check_unused(&connections).await?;
         let clients = clients::Clients::start(&plan, &connections);
         let mut tell = |what: &str| tell(clients.elapsed(), clients.answered(), what);
         let ends = Instant::now() + plan.duration;
         let mut report = Report::default();
-        let mut nemesis = local
-            .zip(own)
-            .map(|(local, (_, proxies))| nemesis::Nemesis::new(&plan, local, proxies, &connections));
+        let mut nemesis = own
+            .map(|(launch, local, links)| nemesis::Nemesis::new(&plan, launch, local, links, &connections));
         match &mut nemesis {
             Some(nemesis) => nemesis.strike_until(ends, &mut report, &mut tell).await?,
             None => wait_until(ends, &plan.interrupted).await,

@@ -38,11 +38,13 @@ const EXAMPLES: &str = "\
 Examples:
   synod torture raft --for 60s                        five processes, all faults of machines and networks
   synod torture raft --for 10s --faults crash --record run
+  synod torture chain --faults all,mistakes           an operator's mistakes too
   synod torture raft --config cluster.toml            only the clients, for a new cluster that you strike yourself
 
 Faults: crash is SIGKILL with the loss of all that was not synced, and pause is SIGSTOP. Proxies between the nodes
 make partition, one-way, delay and loss. An operator's mistakes must be refused or do no harm: lost-folder, old-copy,
-and replaced-disk for a sound folder. Ctrl-C ends the faults early, and the run is still judged.";
+replaced-disk for a sound folder, lost-disk, added-nodes and other-cluster. docs/torture.md describes them.
+Ctrl-C ends the faults early, and the run is still judged.";
 
 /// The checker may take so many steps for each call, and a million more.
 const STEPS_PER_CALL: u64 = 1_000;
@@ -64,7 +66,8 @@ pub(crate) struct TortureArgs {
     shape: Shape,
 
     /// Which faults strike, with commas between them: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
-    /// replaced-disk; or all (the first six), mistakes (the last three) or none [default: those of the first six that the algorithm is made for]
+    /// replaced-disk, lost-disk, added-nodes, other-cluster; all stands for the first six, and mistakes for the last six; or none
+    /// [default: those of the first six that the algorithm is made for]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
@@ -100,19 +103,21 @@ pub(crate) struct TortureArgs {
 struct Faults(Vec<Fault>);
 
 fn faults(list: &str) -> Result<Faults, String> {
-    let all = || Fault::ALL.into_iter().chain(Fault::MISTAKES);
+    let all = || Fault::ALL.iter().chain(Fault::ALL_MISTAKES).copied();
     let known = || {
         format!(
             "there are {}; or write all, mistakes or none",
             all().map(Fault::name).collect::<Vec<_>>().join(", ")
         )
     };
-    let named = |name: &str| all().find(|fault| fault.name() == name.trim()).ok_or_else(known);
+    let named = |name: &str| match name.trim() {
+        "all" => Ok(Fault::ALL.into()),
+        "mistakes" => Ok(Fault::ALL_MISTAKES.into()),
+        name => all().find(|fault| fault.name() == name).map(|fault| vec![fault]).ok_or_else(known),
+    };
     match list {
         "none" => Ok(Faults(Vec::new())),
-        "all" => Ok(Faults(Fault::ALL.into())),
-        "mistakes" => Ok(Faults(Fault::MISTAKES.into())),
-        _ => list.split(',').map(named).collect::<Result<_, _>>().map(Faults),
+        _ => list.split(',').map(named).collect::<Result<Vec<_>, _>>().map(|lists| Faults(lists.concat())),
     }
 }
 

@@ -1,27 +1,36 @@
-//! An operator's mistakes with the data folder of one node. The node must refuse each of them, or come to no harm.
+//! An operator's mistakes. The cluster must refuse each of them, or come to no harm.
 //!
-//! The right folder is back at the end of each, so to the algorithm a mistake is only a crash.
+//! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is a lost disk, whose node
+//! has joined anew before the next fault strikes.
 use std::{
     fs, io,
     path::Path,
     time::{Duration, Instant},
 };
 
+use serde_json::Value as Json;
 use synod_protocol::NodeId;
 use tokio::time::sleep;
 
-use super::{Fault, Report};
-use crate::{Config, Error, Local, client::Connections, next_disk, node::is_known_to_all};
+use super::{Fault, RECOVERY, Report, added::add_nodes};
+use crate::{
+    CallError, Config, Error, Launch, Local, Operation,
+    client::Connections,
+    next_disk,
+    node::is_known_to_all,
+    proto::{Session, StatusResponse},
+};
 
 /// A node has this long to end, or to be met by its peers.
-const PATIENCE: Duration = Duration::from_secs(30);
-const POLL: Duration = Duration::from_millis(50);
+pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const POLL: Duration = Duration::from_millis(50);
 /// The exit codes of a node that is refused, and of one whose disk fails.
-const REFUSED: i32 = 2;
+pub(super) const REFUSED: i32 = 2;
 const FAILED: i32 = 10;
 
 pub(super) struct Operator<'a> {
     pub(super) config: &'a Config,
+    pub(super) launch: &'a Launch,
     pub(super) local: &'a mut Local,
     pub(super) connections: &'a Connections,
     pub(super) report: &'a mut Report,
@@ -35,6 +44,11 @@ impl Operator<'_> {
         let data = &*config.nodes[id.0 as usize - 1].data;
         let (right, copy, failed) =
             (data.with_extension("right"), data.with_extension("copy"), Error::file(data));
+        match fault {
+            Fault::AddedNodes => return self.add_nodes().await,
+            Fault::OtherCluster => return self.call_as_a_stranger().await,
+            _ => {}
+        }
         if config.nodes.len() == 1 || !self.is_met().await {
             return Ok(None);
         }
@@ -55,6 +69,7 @@ impl Operator<'_> {
                 fs::rename(data, &right).and_then(|()| fs::rename(&copy, data)).map_err(&failed)?;
                 "an old copy of its data folder"
             }
+            Fault::LostDisk => return self.lose_disk(data, &right).await,
             _ => return self.replace_sound_disk().await,
         };
         self.local.restart(id)?;
@@ -81,14 +96,95 @@ impl Operator<'_> {
         Ok(Some(format!("{id} was started with --replaced-disk and a sound data folder")))
     }
 
+    /// The folder comes back only if the node refuses the option, as a master does.
+    async fn lose_disk(&mut self, data: &Path, right: &Path) -> Result<Option<String>, Error> {
+        let (id, disk, failed) = (self.id, next_disk(self.config, self.id), Error::file(data));
+        // The other nodes need all the data, so none of them may still be joining.
+        if !self.are_whole().await {
+            return Ok(None);
+        }
+        self.kill();
+        fs::rename(data, right).map_err(&failed)?;
+        self.local.restart_with(id, Some(disk))?;
+        let began = Instant::now();
+        while self.records().await.is_none() && began.elapsed() < PATIENCE {
+            match self.local.end_of(id) {
+                Some(status) if status.code() == Some(REFUSED) => {
+                    let _ = fs::remove_dir_all(data);
+                    fs::rename(right, data).map_err(failed)?;
+                    return Ok(Some(format!(
+                        "{id} lost its disk, refused --replaced-disk, and got the disk back"
+                    )));
+                }
+                Some(_) => break,
+                None => sleep(POLL).await,
+            }
+        }
+        fs::remove_dir_all(right).map_err(failed)?;
+        // A node with a new disk gets nothing before it is admitted, so it has all that it needs when it has caught up a second time.
+        if !(self.are_whole().await && self.are_whole().await) {
+            let words = self.local.last_words(id);
+            self.report.missing.push(format!("{id} does not join anew with a replaced disk: {words}"));
+        }
+        Ok(Some(format!("{id} lost its disk, and was started with --replaced-disk {disk}")))
+    }
+
+    /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
+    async fn are_whole(&self) -> bool {
+        let (began, mut due) = (Instant::now(), None);
+        while began.elapsed() < RECOVERY {
+            let statuses: Result<Vec<_>, _> = self.connections.statuses().await.into_iter().collect();
+            if let Ok(statuses) = statuses {
+                due = due.or(statuses.iter().filter_map(|it| it.commit_index).max().filter(|due| *due > 0));
+                let is_level = |it: &StatusResponse| {
+                    !it.voters.contains(&it.id)
+                        || it.commit_index.is_none()
+                        || due.is_some() && it.commit_index >= due
+                };
+                if statuses.iter().all(is_level) && is_chain_whole(&statuses) {
+                    return true;
+                }
+            }
+            sleep(POLL).await;
+        }
+        false
+    }
+
+    async fn add_nodes(&mut self) -> Result<Option<String>, Error> {
+        let are_reached = self.report.faults.get(&Fault::AddedNodes).is_some_and(|count| count % 2 == 1);
+        let added = add_nodes(self.config, self.launch, are_reached).await?;
+        Ok(added.map(|(count, complaints)| {
+            self.report.missing.extend(complaints);
+            let reach = if are_reached { "reach" } else { "do not reach" };
+            format!("{count} nodes that {reach} the old ones were added to the config, and started")
+        }))
+    }
+
+    /// No node may look at the request, so any text will do: a node that refuses it as no request has let the stranger in.
+    async fn call_as_a_stranger(&mut self) -> Result<Option<String>, Error> {
+        let mut connections = Connections::new(&Config { name: "another".into(), ..self.config.clone() })?;
+        if self.config.certs.is_some() {
+            // The names in the certificates keep this client from even reaching a node.
+            let is_reached = connections.statuses().await.iter().any(Result::is_ok);
+            self.report
+                .missing
+                .extend(is_reached.then(|| "a client of another cluster is served".to_owned()));
+        } else {
+            let (session, call) =
+                (Session { client: u32::MAX >> 1, number: 1 }, Operation::Call("stranger".into()));
+            match connections.call(session, &call, tokio::time::Instant::now() + PATIENCE / 6).await {
+                Err(CallError::Refused(why)) if why.contains("another cluster") => {}
+                Err(CallError::Unknown(_)) => return Ok(None),
+                _ => self.report.missing.push("a client of another cluster is served".into()),
+            }
+        }
+        Ok(Some("a client called with the config of another cluster".into()))
+    }
+
     /// `None`: the node does not answer.
     async fn records(&self) -> Option<u64> {
-        self.connections
-            .statuses()
-            .await
-            .swap_remove(self.id.0 as usize - 1)
-            .ok()
-            .map(|status| status.records)
+        let status = self.connections.statuses().await.swap_remove(self.id.0 as usize - 1);
+        status.ok().map(|status| status.records)
     }
 
     /// Waits until all peers have noted the node's present boot. One that has not would take the wrong folder, and refuse the right one.
@@ -122,6 +218,16 @@ impl Operator<'_> {
         self.local.kill(&[id]);
         self.report.missing.push(complaint);
     }
+}
+
+/// Says whether all servers are in one chain. The only node outside is the master of `chain` or `craq`. Other algorithms pass.
+fn is_chain_whole(statuses: &[StatusResponse]) -> bool {
+    let views = statuses.iter().map(|status| serde_json::from_str(&status.view).unwrap_or(Json::Null));
+    let views: Vec<_> = views.map(|view| view.get("Link").cloned().unwrap_or(view)).collect();
+    let chain: Vec<_> = views.iter().filter(|view| view.get("handed_over").is_some()).collect();
+    let masters = usize::from(chain.len() == statuses.len());
+    chain.iter().all(|view| view["epoch"] == chain[0]["epoch"] && view["role"] != "joining")
+        && chain.iter().filter(|view| view["role"] == "outside").count() <= masters
 }
 
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {

@@ -9,8 +9,8 @@ use synod_protocol::NodeId;
 use synod_runtime_driver::record_fault;
 use tokio::{sync::watch, time::Instant};
 
-use super::{Dice, Plan, Proxies, Report, mistakes::Operator, proxy::State, wait_until};
-use crate::{Error, Local, client::Connections};
+use super::{Dice, Plan, Report, mistakes::Operator, proxy::State, wait_until};
+use crate::{Error, Launch, Local, client::Connections};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -30,6 +30,12 @@ pub enum Fault {
     OldCopy,
     /// A node with a sound data folder is started with `--replaced-disk`, and must keep the folder.
     ReplacedDisk,
+    /// A node's data folder is removed for good, and the node is started with `--replaced-disk`. It must join anew, or refuse the option.
+    LostDisk,
+    /// New nodes are started with a config that has further `[[node]]` entries, and must take no part.
+    AddedNodes,
+    /// A client whose config names another cluster makes a call, and must be refused.
+    OtherCluster,
 }
 
 impl Fault {
@@ -37,8 +43,18 @@ impl Fault {
     pub const ALL: [Fault; 6] =
         [Fault::Crash, Fault::Pause, Fault::Partition, Fault::OneWay, Fault::Delay, Fault::Loss];
 
-    /// The mistakes of an operator. Each strikes alone.
+    /// The first three of [`Fault::ALL_MISTAKES`], after which the node gets its folder back.
     pub const MISTAKES: [Fault; 3] = [Fault::LostFolder, Fault::OldCopy, Fault::ReplacedDisk];
+
+    /// The mistakes of an operator. Each strikes alone.
+    pub const ALL_MISTAKES: &[Fault] = &[
+        Fault::LostFolder,
+        Fault::OldCopy,
+        Fault::ReplacedDisk,
+        Fault::LostDisk,
+        Fault::AddedNodes,
+        Fault::OtherCluster,
+    ];
 
     /// The simulator has the same names for [`Fault::ALL`].
     pub fn name(self) -> &'static str {
@@ -52,14 +68,20 @@ impl Fault {
             "lost-folder",
             "old-copy",
             "replaced-disk",
+            "lost-disk",
+            "added-nodes",
+            "other-cluster",
         ][self as usize]
     }
 }
 
+type Links = BTreeMap<(NodeId, NodeId), watch::Sender<State>>;
+
 pub(super) struct Nemesis<'a> {
     plan: &'a Plan,
+    launch: Launch,
     local: Local,
-    links: BTreeMap<(NodeId, NodeId), watch::Sender<State>>,
+    links: Links,
     connections: &'a Connections,
     dice: Dice,
     /// The faults that have not struck in this round. Each strikes once before any does again.
@@ -73,9 +95,15 @@ fn names(nodes: &[NodeId]) -> String {
 }
 
 impl<'a> Nemesis<'a> {
-    pub(super) fn new(plan: &'a Plan, local: Local, proxies: Proxies, connections: &'a Connections) -> Self {
-        let (links, dice) = (proxies.start(), Dice(plan.seed));
-        Nemesis { plan, local, links, connections, dice, deck: Vec::new(), torn: BTreeSet::new() }
+    pub(super) fn new(
+        plan: &'a Plan,
+        launch: Launch,
+        local: Local,
+        links: Links,
+        connections: &'a Connections,
+    ) -> Self {
+        let dice = Dice(plan.seed);
+        Nemesis { plan, launch, local, links, connections, dice, deck: Vec::new(), torn: BTreeSet::new() }
     }
 
     /// Strikes with one or two faults at a time, and leaves the cluster healed and all nodes started.
@@ -97,7 +125,7 @@ impl<'a> Nemesis<'a> {
             let (mut resets, mut has_struck) = (Vec::new(), false);
             for _ in 0..1 + u64::from(self.dice.below(3) == 0) {
                 let Some(fault) = self.draw() else { break };
-                if Fault::MISTAKES.contains(&fault) {
+                if Fault::ALL_MISTAKES.contains(&fault) {
                     match has_struck {
                         true => self.deck.push(fault),
                         false => self.err(fault, leader, report, tell).await?,
@@ -141,7 +169,8 @@ impl<'a> Nemesis<'a> {
         let (config, connections) = (&self.plan.config, self.connections);
         let any = NodeId(1 + self.dice.below(config.nodes.len() as u64) as u32);
         let id = leader.filter(|_| self.dice.below(3) > 0).unwrap_or(any);
-        let mut operator = Operator { config, local: &mut self.local, connections, report, id };
+        let mut operator =
+            Operator { config, launch: &self.launch, local: &mut self.local, connections, report, id };
         if let Some(what) = operator.err(fault).await? {
             *report.faults.entry(fault).or_default() += 1;
             tell(&what);
@@ -233,7 +262,7 @@ impl<'a> Nemesis<'a> {
                 format!("messages to and from {hit} are {} ms late", delay.as_millis())
             }
             Fault::Loss => format!("the connections of {hit} break again and again"),
-            Fault::LostFolder | Fault::OldCopy | Fault::ReplacedDisk => unreachable!("mistakes strike alone"),
+            _ => unreachable!("mistakes strike alone"),
         }
     }
 

@@ -1,0 +1,114 @@
+//! The mistake of adding `[[node]]` entries to a config. The new nodes are a majority of that config, and must not begin a second cluster.
+use std::{
+    fs::{self, File},
+    io,
+    net::TcpListener,
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    time::{Duration, Instant, SystemTime},
+};
+
+use synod_protocol::NodeId;
+use tokio::time::sleep;
+
+use super::mistakes::{PATIENCE, POLL, REFUSED};
+use crate::{Config, Error, Launch, Member, certs, config::MOST_NODES, free_ports};
+
+/// A node that should not be there. It is killed when this is dropped.
+struct Added {
+    id: NodeId,
+    child: Child,
+    log: PathBuf,
+}
+
+impl Drop for Added {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if `are_reached`. Returns how
+/// many they were, and a complaint about each one that takes part. `None`: the cluster cannot get so many more nodes.
+pub(super) async fn add_nodes(
+    old: &Config,
+    launch: &Launch,
+    are_reached: bool,
+) -> Result<Option<(usize, Vec<String>)>, Error> {
+    let (folder, count) = (launch.logs.join("added"), old.nodes.len() + 1);
+    let Some(port) = free_ports(count as u16).filter(|_| old.nodes.len() + count <= MOST_NODES as usize)
+    else {
+        return Ok(None);
+    };
+    let failed = Error::file(&folder);
+    // A connection to this port is never answered, like one to a machine that is off.
+    let silent = TcpListener::bind("127.0.0.1:0").map_err(&failed)?;
+    let nowhere = silent.local_addr().map_err(&failed)?.to_string();
+    let mut config = Config { certs: old.certs.as_ref().map(|_| "certs".into()), ..old.clone() };
+    for member in &mut config.nodes {
+        (member.data, member.routes) = ("elsewhere".into(), Default::default());
+    }
+    for (port, id) in (port..).zip(old.nodes.len() as u32 + 1..).take(count) {
+        let (id, address) = (NodeId(id), format!("127.0.0.1:{port}"));
+        let routes = old.nodes.iter().filter(|_| !are_reached).map(|it| (it.id, nowhere.clone())).collect();
+        let (listen, data) = (address.clone(), id.to_string().into());
+        config.nodes.push(Member { id, address, listen, metrics: None, data, routes });
+    }
+    let path = folder.join("cluster.toml");
+    fs::create_dir_all(&folder).map_err(&failed)?;
+    fs::write(&path, format!("begin_with_all = true\n{}", config.to_toml())).map_err(&failed)?;
+    if let Some(authority) = &old.certs {
+        fs::create_dir_all(folder.join("certs")).map_err(&failed)?;
+        for name in ["ca.pem", "ca.key"] {
+            fs::copy(authority.join(name), folder.join("certs").join(name)).map_err(&failed)?;
+        }
+        certs::write(&Config::read(&path)?, SystemTime::now() + Duration::from_secs(24 * 3600))?;
+    }
+
+    let start = |member: &Member| Added::start(member.id, launch, &path).map_err(&failed);
+    let mut added: Vec<_> = config.nodes[old.nodes.len()..].iter().map(start).collect::<Result<_, _>>()?;
+    let mut complaints = Vec::new();
+    for node in &mut added {
+        complaints.extend(node.complaint().await);
+    }
+    drop(added);
+    if complaints.is_empty() {
+        fs::remove_dir_all(&folder).map_err(&failed)?;
+    }
+    Ok(Some((count, complaints)))
+}
+
+impl Added {
+    fn start(id: NodeId, launch: &Launch, config: &Path) -> io::Result<Added> {
+        let mut arguments = launch.arguments.clone();
+        if let Some(at) = arguments.iter().position(|it| it == "--config") {
+            arguments.drain(at..arguments.len().min(at + 2));
+        }
+        let log = config.with_file_name(format!("{id}.log"));
+        let mut command = Command::new(&launch.program);
+        command.args(arguments).arg("--config").arg(config).args(["--id", &id.0.to_string()]);
+        command
+            .env_remove("RUST_LOG")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(File::create(&log)?);
+        Ok(Added { id, child: command.spawn()?, log })
+    }
+
+    /// The node must be refused, or must say that it waits.
+    async fn complaint(&mut self) -> Option<String> {
+        let began = Instant::now();
+        let what = loop {
+            let (end, log) = (self.child.try_wait(), fs::read_to_string(&self.log).unwrap_or_default());
+            match end.ok().flatten() {
+                _ if log.contains(" listens on ") => break "takes part".to_owned(),
+                Some(status) if status.code() == Some(REFUSED) => return None,
+                Some(status) => break format!("ended ({status})"),
+                None if log.contains(" waits for ") => return None,
+                None if began.elapsed() > PATIENCE => break "neither ends nor says that it waits".to_owned(),
+                None => sleep(POLL).await,
+            }
+        };
+        Some(format!("the added node {} {what}; see {}", self.id, self.log.display()))
+    }
+}
