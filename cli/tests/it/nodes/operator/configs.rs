@@ -1,0 +1,103 @@
+//! Configs with further nodes, `begin_with_all`, and the config of another cluster.
+use synod_runtime::Operation;
+
+use super::{Nodes, has, until};
+use crate::{stderr, synod};
+
+#[test]
+fn added_nodes_start_no_second_cluster_and_the_advice_grows_the_first() {
+    let mut nodes = Nodes::new("grow", "raft", 1, "");
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+    nodes.configure(3, "");
+    // On another machine, n2 does not see the folder of n1, and hears it from n1 itself.
+    nodes.configure_other("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
+    // On a busy machine n1 may answer too late. Then n2 starts, and is tried again.
+    let is_refused = || {
+        let has_started = nodes.spawn(2, "--config apart.toml").says("listens on");
+        if has_started {
+            nodes.lose(2);
+        }
+        !has_started
+    };
+    until(|| "n2 takes part".into(), is_refused);
+    has(&nodes.ends(2, 2), "n1 has `members = [1]`, and n2 has `members = [1,2,3]`");
+    nodes.kill(&[1]);
+    for id in [3, 1] {
+        let log = nodes.is_refused(id, "");
+        has(&log, "n1 has `members = [1]`, and the config has `members = [1,2,3]`");
+        has(&log, "as `spares`, and add them with `synod admin members`");
+    }
+
+    nodes.configure(3, "members = [1]\nspares = [2, 3]");
+    nodes.start(&[1, 2, 3], "");
+    nodes.call(&Operation::Members { voters: vec![1, 2, 3], learners: Vec::new() });
+    nodes.put("size", "large");
+    nodes.kill(&[1]);
+    nodes.holds("colour", "blue");
+}
+
+#[test]
+fn a_client_with_the_config_of_another_cluster_is_refused() {
+    let mut nodes = Nodes::new("ours", "raft", 1, "");
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+    nodes.configure_other("other.toml", "ours", "theirs");
+    for line in ["kv put colour red", "admin status --json"] {
+        // A node that is slow counts as not reached.
+        let is_refused = || {
+            let output = synod(&nodes.folder, &format!("{line} --config other.toml"));
+            output.status.code() == Some(2)
+                && stderr(&output).contains("another cluster: ours, and not theirs")
+        };
+        until(|| format!("{line} is not refused"), is_refused);
+    }
+    nodes.holds("colour", "blue");
+}
+
+#[test]
+fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
+    let mut nodes = Nodes::new("with-all", "raft", 3, "");
+    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\ncerts = \"certs\"\nname =");
+    nodes.prints("certs");
+    for id in [1, 2] {
+        nodes.spawn(id, "");
+    }
+    [1, 2].into_iter().for_each(|id| nodes.says(id, "waits for n3:"));
+    nodes.terminate(2);
+    assert!(!nodes.ends(2, 0).contains("listens on"));
+    // This client connects to a node that waits, and has to find the same node when it has begun.
+    let client = nodes.client();
+    let waits =
+        || client.statuses()[0].as_ref().is_err_and(|why| why.contains("waits for the first members"));
+    until(|| "n1 does not say that it waits".into(), waits);
+
+    nodes.start(&[2, 3], "");
+    nodes.put("colour", "blue");
+    until(|| "the client does not reach n1".into(), || client.statuses()[0].is_ok());
+    nodes.kill(&[1, 2, 3]);
+    nodes.start(&[1, 2], "");
+    nodes.holds("colour", "blue");
+}
+
+#[test]
+fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_down() {
+    let mut nodes = Nodes::new("grow-apart", "raft", 1, "");
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+    nodes.kill(&[1]);
+    nodes.configure(3, "");
+    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
+    nodes.configure_other("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
+    for id in [2, 3] {
+        nodes.spawn(id, "--config apart.toml");
+    }
+    [2, 3].into_iter().for_each(|id| nodes.says(id, "waits for n1:"));
+    nodes.configure(1, "");
+    nodes.start(&[1], "");
+    for id in [2, 3] {
+        let log = nodes.ends(id, 2);
+        assert!(log.contains("n1 has `members = [1]`") && !log.contains("listens on"), "{log}");
+    }
+    nodes.holds("colour", "blue");
+}

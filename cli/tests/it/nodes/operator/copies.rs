@@ -1,0 +1,129 @@
+//! Empty folders and old copies in the place of a node's folder.
+use std::{
+    fs,
+    net::TcpListener,
+    time::{Duration, Instant},
+};
+
+use serde_json::Value as Json;
+use synod_runtime::Operation;
+
+use super::{Nodes, copy, has, until};
+
+#[test]
+fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
+    let mut nodes = Nodes::new("sessions", "raft", 3, "");
+    nodes.start(&[1, 2, 3], "");
+    nodes.put("first", "x");
+    // The routes of n1 end at a socket that never answers, so no peer can refuse it. Clients ask it first for their sessions.
+    let silent = TcpListener::bind("127.0.0.1:0").expect("there is a port");
+    let address = silent.local_addr().expect("it has one");
+    let routes = format!("id = 1\nroutes.2 = \"{address}\"\nroutes.3 = \"{address}\"\n");
+    nodes.configure_other("cut.toml", "id = 1\n", &routes);
+    nodes.lose(1);
+    nodes.start(&[1], "--config cut.toml");
+    nodes.put("lost", "y");
+    copy(&nodes.path("n1"), &nodes.path("copy"));
+    for key in ["restored", "restored-again"] {
+        nodes.lose(1);
+        copy(&nodes.path("copy"), &nodes.path("n1"));
+        nodes.start(&[1], "--config cut.toml");
+        nodes.put(key, "y");
+    }
+    nodes.kill(&[1]);
+    ["lost", "restored", "restored-again"].iter().for_each(|key| nodes.holds(key, "y"));
+}
+
+#[test]
+fn a_restored_copy_is_refused_also_by_peers_that_have_restarted() {
+    let mut nodes = Nodes::new("restored", "raft", 3, "");
+    nodes.start(&[1, 2, 3], "");
+    nodes.put("colour", "blue");
+    nodes.kill(&[1]);
+    copy(&nodes.path("n1"), &nodes.path("copy"));
+    nodes.start(&[1], "");
+    nodes.is_met(1);
+    nodes.kill(&[1, 2, 3]);
+    nodes.lose(1);
+    copy(&nodes.path("copy"), &nodes.path("n1"));
+    // The copy boots more often than the right folder did before a peer sees it.
+    for _ in 0..2 {
+        nodes.start(&[1], "");
+        nodes.kill(&[1]);
+    }
+    nodes.start(&[2, 3], "");
+    has(&nodes.is_refused(1, ""), "another or a newer data folder");
+    nodes.kill(&[2, 3]);
+    has(&nodes.is_refused(1, ""), "another or a newer data folder");
+    nodes.start(&[1], "--replaced-disk 1");
+    nodes.start(&[2, 3], "");
+    nodes.call(&Operation::Transfer { to: 1 });
+    nodes.holds("colour", "blue");
+}
+
+#[test]
+fn a_copy_of_a_running_node_is_refused() {
+    let mut nodes = Nodes::new("hot-copy", "raft", 2, "");
+    nodes.start(&[1, 2], "");
+    nodes.put("colour", "blue");
+    copy(&nodes.path("n1"), &nodes.path("copy"));
+    // A node reports the length of its log now and then, and its peer writes that down when it shuts down.
+    let records = |nodes: &Nodes| nodes.client().statuses().swap_remove(0).ok().map(|it| it.records);
+    let mut copied = None;
+    until(String::new, || {
+        copied = records(&nodes);
+        copied.is_some()
+    });
+    until(
+        || "n2 does not learn how long the log of n1 is".into(),
+        || {
+            let began = Instant::now();
+            while began.elapsed() < Duration::from_millis(500) {
+                nodes.put("colour", "green");
+            }
+            nodes.terminate(2);
+            nodes.ends(2, 0);
+            nodes.start(&[2], "");
+            nodes.file("n2/peers")["1"]["records"].as_u64() > copied.map(|records| records + 1)
+        },
+    );
+    nodes.lose(1);
+    copy(&nodes.path("copy"), &nodes.path("n1"));
+    has(&nodes.is_refused(1, ""), "another or a newer data folder");
+}
+
+#[test]
+fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
+    let mut nodes = Nodes::new("probe", "raft", 3, "");
+    nodes.start(&[1, 2], "");
+    nodes.is_met(1);
+    nodes.kill(&[1]);
+    fs::rename(nodes.path("n1"), nodes.path("right")).expect("it is there");
+    nodes.start(&[3], "");
+    nodes.is_met(2);
+    // n2 refuses the empty folder, and n3, which has never met n1, admits it. If n2 answers too late, the folder for the recording
+    // ends n1 before it opens a stream.
+    nodes.is_refused(1, "--record cluster.toml/nowhere");
+    assert_eq!(nodes.file("n3/peers")["1"], Json::Null);
+
+    fs::remove_dir_all(nodes.path("n1")).expect("it is there");
+    fs::rename(nodes.path("right"), nodes.path("n1")).expect("it is there");
+    nodes.start(&[1], "");
+    nodes.is_met(1);
+}
+
+#[test]
+fn a_refusal_outlives_the_peer_until_the_operator_lifts_it() {
+    let mut nodes = Nodes::new("refusal", "raft", 2, "");
+    nodes.start(&[1, 2], "");
+    nodes.is_met(1);
+    nodes.lose(1);
+    nodes.is_refused(1, "");
+    nodes.kill(&[2]);
+    let log = nodes.is_refused(1, "");
+    has(&log, "a peer refused this folder at an earlier start");
+    has(&log, "It said: n2 knows n1 with another or a newer data folder");
+
+    nodes.edit("n1/meta", |meta| meta["refused"] = Json::Null);
+    nodes.start(&[1], "");
+}

@@ -1,0 +1,113 @@
+//! Lost disks, and `--replaced-disk`.
+use std::{fs, time::Duration};
+
+use synod_runtime::Operation;
+
+use super::{CALM_CHAIN, Nodes, has, is_whole, until};
+
+#[test]
+fn the_option_for_a_replaced_disk_harms_no_other_node() {
+    let mut nodes = Nodes::new("replaced", "raft", 3, "");
+    nodes.start(&[1, 2, 3], "");
+    nodes.put("colour", "blue");
+    nodes.is_met(1);
+    let have_it = || nodes.client().statuses().iter().all(|it| it.as_ref().is_ok_and(|it| it.records > 1));
+    until(|| "a node has no records".into(), have_it);
+    nodes.lose(1);
+    has(&nodes.is_refused(1, ""), "start the node with --replaced-disk 1");
+    for id in [3, 2, 1] {
+        nodes.kill(&[id]);
+        nodes.start(&[id], "--replaced-disk 1");
+    }
+    nodes.says(2, "is sound, so --replaced-disk leaves it alone");
+    nodes.holds("colour", "blue");
+    let disks = |nodes: &Nodes| [1, 2, 3].map(|id| nodes.file(&format!("n{id}/identity"))["disk"].clone());
+    assert_eq!(disks(&nodes), [1, 0, 0]);
+
+    // n1 has to have joined before another disk is lost.
+    nodes.call(&Operation::Transfer { to: 1 });
+    nodes.kill(&[2]);
+    nodes.damage(2);
+    nodes.spawn(2, "--replaced-disk n3:1");
+    has(&nodes.ends(2, 10), "start it with --replaced-disk 1");
+    has(&nodes.is_refused(2, "--replaced-disk n4:1"), "the cluster has no n4");
+    nodes.start(&[2], "--replaced-disk n2:1");
+    nodes.call(&Operation::Transfer { to: 2 });
+    nodes.holds("colour", "blue");
+    assert_eq!(disks(&nodes), [1, 1, 0]);
+}
+
+#[test]
+fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
+    let mut nodes = Nodes::new("chain", "chain", 4, CALM_CHAIN);
+    nodes.start(&[1, 2, 3, 4], "");
+    nodes.put("colour", "blue");
+    // On a busy machine the master may exclude a server that is only slow.
+    until(|| "the chain is not whole".to_owned(), || is_whole(&nodes));
+    // Each joins as the new tail, so these are the tail, the head and the middle.
+    for id in [3, 1, 3] {
+        let disk = nodes.file(&format!("n{id}/identity"))["disk"].as_u64().expect("a number");
+        nodes.lose(id);
+        nodes.start(&[id], &format!("--replaced-disk {}", disk + 1));
+        let has_joined = || {
+            nodes.put(&format!("after-{id}"), "x");
+            nodes.holds("colour", "blue");
+            is_whole(&nodes)
+        };
+        until(|| format!("n{id} does not join"), has_joined);
+        nodes.holds("colour", "blue");
+    }
+    nodes.is_met(4);
+    nodes.lose(4);
+    has(&nodes.is_refused(4, "--replaced-disk 1"), "n4 is a master");
+    let log = nodes.is_refused(4, "");
+    assert!(log.contains("Bring that folder back; n4 is a master") && !log.contains("--replaced"), "{log}");
+}
+
+#[test]
+fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
+    for (algorithm, count, settings, why) in [
+        ("raft", 1, "", "too few other nodes"),
+        ("raft", 2, "", "too few other nodes"),
+        ("multipaxos", 3, "", "cannot join anew"),
+        ("chain", 4, "rejoins = false", "only with the setting rejoins = true"),
+        ("craq", 4, "master = 1\nservers = [2, 3, 4]", "n1 is a master"),
+        ("chain", 3, "master = 3\nservers = [1, 2, 3]", "only with the setting rejoins = true"),
+        ("chain-raft", 4, "", "n1 is a master"),
+        ("dynamo", 4, "collects = true", "only with the setting collects = false"),
+    ] {
+        let mut nodes = Nodes::new("cannot", algorithm, count, settings);
+        has(&nodes.is_refused(1, "--replaced-disk 1"), why);
+    }
+}
+
+#[test]
+fn multi_paxos_is_not_advised_an_option_that_it_refuses() {
+    let mut nodes = Nodes::new("advice", "multipaxos", 3, "");
+    nodes.start(&[1, 2, 3], "");
+    nodes.is_met(1);
+    nodes.kill(&[1]);
+    nodes.damage(1);
+    nodes.spawn(1, "");
+    let damaged = nodes.ends(1, 10);
+    nodes.lose(1);
+    for log in [damaged, nodes.is_refused(1, "")] {
+        assert!(log.contains("go on without n1") && !log.contains("--replaced"), "{log}");
+    }
+}
+
+#[test]
+fn a_node_whose_files_are_removed_ends_and_acknowledges_nothing() {
+    let mut nodes = Nodes::new("removed", "raft", 1, "");
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+    fs::rename(nodes.path("n1"), nodes.path("gone")).expect("it is there");
+    let put = Operation::Put { key: "colour".into(), value: "green".into() };
+    assert!(nodes.client().call(&put, Duration::from_secs(1)).is_err());
+    has(&nodes.ends(1, 10), "removed or replaced while the node ran");
+
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+    fs::remove_file(nodes.path(&format!("n1/log-{:020}", 0))).expect("it is there");
+    has(&nodes.ends(1, 10), "removed or replaced while the node ran");
+}

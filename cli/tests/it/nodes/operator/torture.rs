@@ -1,0 +1,34 @@
+//! `synod torture` makes the mistakes of an operator.
+use crate::{folder, stderr, stdout, synod};
+
+#[track_caller]
+fn check(algorithm: &str, fault: &str, story: &str) {
+    // A busy machine may use the time up before the first mistake.
+    let is_made = |time: &str| {
+        let line =
+            format!("torture {algorithm} --for {time} --nodes 3 --clients 2 --rate 20 --faults {fault}");
+        let output = synod(&folder(&format!("nodes-{algorithm}-{fault}")), &line);
+        assert!(output.status.success(), "{line}: {}{}", stdout(&output), stderr(&output));
+        stdout(&output).contains(&format!("× {fault}")) && stdout(&output).contains(story)
+    };
+    assert!(is_made("2500ms") || is_made("20s"), "{fault}");
+}
+
+#[test]
+fn torture_starts_nodes_with_wrong_folders() {
+    check("raft", "lost-folder", "was started with an empty data folder");
+    check("raft", "old-copy", "was started with an old copy");
+    check("raft", "replaced-disk", "and a sound data folder");
+}
+
+#[test]
+fn torture_takes_a_disk_for_good_where_the_algorithm_survives_that() {
+    check("raft", "lost-disk", "was started with --replaced-disk 1");
+    check("multipaxos", "lost-disk", "refused --replaced-disk, and got the disk back");
+}
+
+#[test]
+fn torture_uses_wrong_configs() {
+    check("raft", "added-nodes", "4 nodes that do not reach the old ones");
+    check("raft", "other-cluster", "with the config of another cluster");
+}
