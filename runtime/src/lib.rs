@@ -18,6 +18,7 @@ mod tls;
 pub mod certs;
 
 mod store;
+pub mod backup;
 mod client;
 pub use client::{CallError, Client, Operation, Outcome};
 
@@ -33,11 +34,12 @@ pub use logs::{log_to_stderr, warn};
 
 pub use synod_runtime_driver as driver;
 
-/// The messages, clients and servers of `proto/synod.proto` and `proto/peer.proto`.
+/// The messages, clients and servers of the files in `proto/`.
 #[allow(clippy::all, unreachable_pub, rust_2018_idioms, reason = "this code is generated")]
 pub mod proto {
     tonic::include_proto!("synod.v1");
     tonic::include_proto!("synod.peer.v1");
+    tonic::include_proto!("synod.backup.v1");
     pub(crate) const DESCRIPTORS: &[u8] = tonic::include_file_descriptor_set!("descriptors");
 }
 

@@ -22,6 +22,9 @@ use tokio::sync::{mpsc, oneshot};
 use crate::{Config, ConfigFile, Error, metrics::Metric, tls::Tls};
 
 mod start;
+mod waiting;
+pub(crate) mod restore;
+mod backups;
 mod members;
 mod meta;
 mod event_loop;
@@ -120,7 +123,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let latest = Latest::watch(id, config, Tls::of_node(config, id)?, file.clone())?;
     let runtime = crate::runtime()?;
     let _inside = runtime.enter();
-    let (control, controls) = mpsc::unbounded_channel();
+    let (control, mut controls) = mpsc::unbounded_channel();
     stop_on_signals(&control, options.ends_with_stdin)?;
     let bind = || {
         let metrics = member.metrics.as_deref();
@@ -142,8 +145,15 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         let now = latest.get();
         runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, patience))
     };
-    let start = Start { options: &options, data, folder, segment_bytes, members: &members, greet };
-    let Started { opened, meta, greeting, numbers } = start.open(&mut *booting)?;
+    let begins_with_all = file.is_some_and(|file| file.begin_with_all);
+    let start =
+        Start { options: &options, data, folder, segment_bytes, members: &members, greet, begins_with_all };
+    let mut started = start.open(&mut *booting)?;
+    if !runtime.block_on(start.wait_for_all(&mut started, latest.get().tls.as_ref(), &mut controls))? {
+        return Ok(());
+    }
+    let Started { opened, meta, greeting, numbers } = started;
+    known.compare_with(&greeting.origin);
     let Opened { log, identity, snapshot_bytes, was_torn } = opened;
     let (listener, metrics_listener) = bind()?;
     let (disk, boots, records) = (identity.disk, identity.boots, log.records());

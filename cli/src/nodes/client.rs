@@ -257,11 +257,17 @@ enum Admin {
         #[arg(value_parser = node_id)]
         node: u32,
     },
+    #[command(flatten)]
+    Recovery(super::recovery::Task),
 }
 
 pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failure> {
+    if let Admin::Recovery(task) = &task {
+        return super::recovery::carry_out(task, &reach.config, reach.timeout);
+    }
     let config = reach.config.read()?;
     match task {
+        Admin::Recovery(_) => unreachable!("a restore may have no config, and has returned"),
         Admin::Status { json } => status(&config, json),
         Admin::Members { voters, learners } => {
             make(Client::new(&config)?, &Operation::Members { voters, learners }, reach.timeout)

@@ -128,7 +128,7 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
             synod_runtime::warn(&format!("{} spans did not reach the collector", export.dropped()));
         }
     }
-    served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, obstacle))
+    served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, entry, obstacle))
 }
 
 /// Kubernetes restarts all pods when their arguments change, but none when a variable's source does. All pods get the variable, so it

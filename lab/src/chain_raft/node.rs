@@ -103,7 +103,7 @@ pub enum Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
     pub(super) raft: raft::Persistent<Ask>,
-    pub(super) chain: chain::Persistent<Store>,
+    pub(crate) chain: chain::Persistent<Store>,
 }
 
 impl Durable for Disk {

@@ -33,9 +33,9 @@ impl<N: Node> Setup<N> {
     }
 }
 
-struct Replaying<N: Node> {
-    setup: Setup<N>,
-    durable: N::Durable,
+pub(crate) struct Replaying<N: Node> {
+    pub(crate) setup: Setup<N>,
+    pub(crate) durable: N::Durable,
 }
 
 impl<N: Node> Replay for Replaying<N> {

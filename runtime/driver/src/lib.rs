@@ -8,6 +8,9 @@ pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Trace
 mod driver;
 pub use driver::Setup;
 
+mod salvage;
+pub use salvage::{FirstRecords, Salvage, Salvaged, Seed, salvage};
+
 mod recorder;
 pub use recorder::{Life, Recorder, record_fault};
 mod merge;

@@ -81,20 +81,21 @@ impl Greeting {
     }
 }
 
-/// Opens an empty stream to each peer, and returns the errors of those that answer in time.
+/// Opens an empty stream to each peer, and returns the answers that come in time.
 pub(super) async fn greet(
     config: &Config,
     tls: Option<&Tls>,
     greeting: &Greeting,
     patience: Duration,
-) -> Result<Vec<Status>, Error> {
+) -> Result<Vec<super::start::Answer>, Error> {
     let mut calls = JoinSet::new();
     for peer in config.nodes.iter().filter_map(|peer| greeting.to(peer.id, config, tls)) {
         let (mut greeting, endpoint) = peer?;
         greeting.origin.is_probe = true;
         calls.spawn(timeout(patience, async move {
             let mut client = PeerClient::new(endpoint.connect().await.ok()?);
-            client.deliver(greeting.request(tokio_stream::empty::<Envelope>())).await.err()
+            let answer = client.deliver(greeting.request(tokio_stream::empty::<Envelope>())).await;
+            Some((NodeId(greeting.hello.to), answer.map(drop)))
         }));
     }
     Ok(calls.join_all().await.into_iter().flatten().flatten().collect())
