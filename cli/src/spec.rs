@@ -14,12 +14,16 @@ mod check;
 #[cfg(feature = "spec")]
 mod film;
 #[cfg(feature = "spec")]
+mod module;
+#[cfg(feature = "spec")]
 mod value;
 #[cfg(feature = "spec")]
 pub(crate) use check::complain;
 
 const EXAMPLES: &str = "\
 Examples:
+  synod spec Queue.tla                        a module of your own with Queue.cfg, as TLC would check it (docs/specs.md)
+  synod spec Queue.tla --cfg large.cfg        the same with another cfg
   synod spec                                  every model that takes a second or so
   synod spec raft                             those of Raft
   synod spec raft --cfg small --engine tlc    one of them, with Lamport's TLC (Java; scripts/tlc fetches it)
@@ -35,18 +39,19 @@ What must come out stands in tla/*/expected.toml.";
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct SpecArgs {
-    /// Whose specs: an algorithm's, or all of a folder's (raft, paxos, atomic-commit,
-    /// chain-replication) [default: all]
-    #[arg(value_name = "ALGORITHM")]
+    /// A file that ends in .tla, or whose specs: an algorithm's, or all of a folder's (raft, paxos,
+    /// atomic-commit, chain-replication) [default: all]
+    #[arg(value_name = "ALGORITHM|FILE")]
     pub algorithm: Option<String>,
 
-    /// Only the models of this name: small, live, wit_two_leaders
+    /// Only the models of this name: small, live, wit_two_leaders. With a .tla file, also the path of a cfg
     #[arg(long, value_name = "NAME")]
     pub cfg: Vec<String>,
 
     /// Who explores: tla-checker is built in; tlc needs Java, and tla2tools.jar in TLA2TOOLS_JAR
-    #[arg(long, value_name = "ENGINE", default_value = "tla-checker", value_parser = ["tla-checker", "tlc"])]
-    pub engine: String,
+    /// [default: tla-checker, and tlc for a spec that it cannot be trusted with]
+    #[arg(long, value_name = "ENGINE", value_parser = ["tla-checker", "tlc"])]
+    pub engine: Option<String>,
 
     /// How long a model may take: test (about a second), ci (a minute or two), asked (longer)
     #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]
@@ -81,7 +86,10 @@ pub(crate) fn spec(args: &SpecArgs) -> Exit {
 
 #[cfg(feature = "spec")]
 fn checked(args: &SpecArgs) -> Exit {
-    check::check(args)
+    match args.algorithm.as_deref().map(std::path::Path::new) {
+        Some(file) if file.extension().is_some_and(|end| end == "tla") => module::check(args, file),
+        _ => check::check(args),
+    }
 }
 
 /// The engine is heavy, so it is built only where it is asked for.

@@ -1,6 +1,9 @@
 //! The sections of a cfg file, as far as checks need to read or replace them.
+use std::ops::Range;
 
-const SECTIONS: &[&str] = &[
+use crate::translate;
+
+pub(crate) const SECTIONS: &[&str] = &[
     "SPECIFICATION",
     "INIT",
     "NEXT",
@@ -17,7 +20,43 @@ const SECTIONS: &[&str] = &[
     "INVARIANTS",
     "PROPERTY",
     "PROPERTIES",
+    "ALIAS",
+    "POSTCONDITION",
+    "POSTCONDITIONS",
 ];
+
+/// The text of a file, without a byte order mark and with Unix line ends.
+pub(crate) fn plain(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
+}
+
+/// What the cfg says with `CHECK_DEADLOCK`.
+pub(crate) fn checks_deadlock(cfg: &str) -> Option<bool> {
+    deadlock_settings(cfg).last().map(|(_, is_on)| *is_on)
+}
+
+/// Blanks `CHECK_DEADLOCK` out, which older versions of TLC do not know. Lines keep their numbers.
+pub(crate) fn without_deadlock_setting(cfg: &str) -> String {
+    let mut text = cfg.to_owned();
+    for (range, _) in deadlock_settings(cfg) {
+        let blanks: String =
+            cfg[range.clone()].bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }).collect();
+        text.replace_range(range, &blanks);
+    }
+    text
+}
+
+/// Each `CHECK_DEADLOCK` outside comments and strings, with its place and its value.
+fn deadlock_settings(cfg: &str) -> Vec<(Range<usize>, bool)> {
+    let tokens = translate::cfg_words(cfg);
+    let setting = |pair: &[(Range<usize>, String)]| match (&*pair[0].1, &*pair[1].1) {
+        ("CHECK_DEADLOCK", value @ ("TRUE" | "FALSE")) => {
+            Some((pair[0].0.start..pair[1].0.end, value == "TRUE"))
+        }
+        _ => None,
+    };
+    tokens.windows(2).filter_map(setting).collect()
+}
 
 /// The words of a cfg without its comments, each with the section that it is in or begins.
 fn words(cfg: &str) -> impl Iterator<Item = (&str, &str)> {

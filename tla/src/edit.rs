@@ -73,7 +73,7 @@ impl Edit {
                 self.file
             )));
         }
-        let copy = shelf.copy(model.algorithm())?;
+        let copy = shelf.copy(model.algorithm())?.unvetted();
         copy.write(&self.file, &text.replace(&self.replace, &self.by))?;
         let cfg_file = format!("{}.cfg", model.cfg);
         let whole = shelf.read(&cfg_file)?;

@@ -26,8 +26,8 @@ impl Engine {
         }
     }
 
-    /// Explores the model to its end, or to the first violation. Deadlock is no violation: a bounded model
-    /// ends somewhere.
+    /// Explores the model to its end, or to the first violation. A bounded model ends somewhere, so a deadlock is a
+    /// violation only if the cfg has `CHECK_DEADLOCK TRUE`.
     ///
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not here.

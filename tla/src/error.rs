@@ -3,7 +3,7 @@ use std::{io, path::PathBuf};
 
 use thiserror::Error;
 
-use crate::Engine;
+use crate::{Engine, Refusal};
 
 /// Why there is no verdict. Such an error must never be taken for a verdict.
 #[derive(Debug, Error)]
@@ -25,7 +25,21 @@ pub enum TlaError {
     Files { path: PathBuf, source: io::Error },
     /// The machine's fault.
     #[error(
-        "TLC is not here ({why}). It needs Java 11 or later on the PATH and tla2tools.jar in TLA2TOOLS_JAR; scripts/tlc fetches the jar. The engine tla-checker needs neither"
+        "TLC is not here ({why}). It needs Java 11 or later on the PATH and tla2tools.jar in TLA2TOOLS_JAR; scripts/tlc fetches the jar, and https://github.com/tlaplus/tlaplus/releases has it. The engine tla-checker needs neither"
     )]
     NoTlc { why: String },
+    /// The built-in engine cannot be trusted with a module. `no_tlc` says why TLC could not take over, if it was tried.
+    #[error("{refusal}\n{}", remedy(.no_tlc.as_deref()))]
+    Refused { refusal: Refusal, no_tlc: Option<String> },
+    /// The user's fault: a module or its cfg is missing, or TLC finds a mistake in it.
+    #[error("{}: {why}", .path.display())]
+    BadModule { path: PathBuf, why: String },
+}
+
+fn remedy(no_tlc: Option<&str>) -> String {
+    let state = no_tlc.map_or(String::new(), |why| format!(", but it is not here ({why})"));
+    format!(
+        "If this is no mistake in the spec, TLC can check it (--engine tlc){state}. TLC needs Java 11 or later, and TLA2TOOLS_JAR set to \
+         a tla2tools.jar from https://github.com/tlaplus/tlaplus/releases"
+    )
 }

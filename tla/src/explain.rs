@@ -48,7 +48,15 @@ impl Walk<'_> {
     fn first_false(&mut self, expr: &Expr, env: &Env) -> Option<Failure> {
         match expr {
             Expr::And(left, right) => self.first_false(left, env).or_else(|| self.first_false(right, env)),
-            Expr::LabeledAction(_, body) => self.first_false(body, env),
+            Expr::TLCEval(body) => self.first_false(body, env),
+            Expr::LabeledAction(name, body) => {
+                // A translated spec has no definitions left, only their names as labels.
+                let is_inlined = !self.definitions.contains_key(name) && !name.starts_with("Trace");
+                self.within.extend(is_inlined.then(|| name.clone()));
+                let failure = self.first_false(body, env);
+                self.within.truncate(self.within.len() - usize::from(is_inlined));
+                failure
+            }
             Expr::Or(..) => {
                 let failures: Vec<_> =
                     alternatives(expr).into_iter().map(|expr| self.attempt(expr, env)).collect();

@@ -14,6 +14,8 @@
 //! # Ok::<(), synod_tla::TlaError>(())
 //! ```
 //!
+//! [`Module`] checks a spec of one's own, which needs no `expected.toml`. The built-in engine gives TLC's verdict on it, or a [`Refusal`].
+//!
 //! # What an expectation is worth
 //!
 //! 1. A model that *holds* was explored to its end: any limit reached, and any warning, is an error.
@@ -41,6 +43,12 @@ pub use edit::Edit;
 
 mod reach;
 pub use reach::Reach;
+
+mod module;
+pub use module::{Module, Report};
+
+mod translate;
+pub use translate::Refusal;
 
 mod cfg;
 

@@ -38,6 +38,9 @@ pub struct Moment {
 }
 
 impl Violation {
+    /// The name of the property that a deadlock violates.
+    pub const DEADLOCK: &str = "deadlock freedom";
+
     /// Can this be a violation of `property`? If the engine names no property, it is taken for one.
     pub(crate) fn may_be(&self, property: &str) -> bool {
         self.property.as_deref().is_none_or(|name| name == property)

@@ -9,7 +9,7 @@ use std::{
 
 use serde::de::DeserializeOwned;
 
-use crate::{Expected, Model, TlaError, cfg};
+use crate::{Expected, Model, Module, TlaError, When, cfg};
 
 /// The specs that this program was built with: the path of each file below the crate's folder, and its text.
 const PACKED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/packed.rs"));
@@ -22,6 +22,7 @@ pub struct Shelf {
     folder: PathBuf,
     expected: Expected,
     is_temporary: bool,
+    is_unvetted: bool,
 }
 
 impl Shelf {
@@ -44,7 +45,22 @@ impl Shelf {
                 .map_err(|why| TlaError::BadExpectations { path: path.clone(), why: why.to_string() })?;
             models.extend(Expected::parse(&path, &text)?.models);
         }
-        Ok(Shelf { folder: folder.to_owned(), expected: Expected { models }, is_temporary: false })
+        Ok(Shelf {
+            folder: folder.to_owned(),
+            expected: Expected { models },
+            is_temporary: false,
+            is_unvetted: false,
+        })
+    }
+
+    /// A folder without expectations, such as a project with a trace spec of its own.
+    pub fn at(folder: &Path) -> Shelf {
+        Shelf {
+            folder: folder.to_owned(),
+            expected: Expected { models: Vec::new() },
+            is_temporary: false,
+            is_unvetted: false,
+        }
     }
 
     /// The specs that this program was built with, in a temporary folder that is deleted when the shelf is dropped.
@@ -80,11 +96,23 @@ impl Shelf {
         Ok(copy)
     }
 
+    /// Has the built-in engine read the models with its own reader, as it reads the specs of this crate. That reader departs from TLC
+    /// without a word, so this is only for edits whose result is known beforehand.
+    #[must_use]
+    pub fn unvetted(mut self) -> Shelf {
+        self.is_unvetted = true;
+        self
+    }
+
+    pub(crate) fn is_unvetted(&self) -> bool {
+        self.is_unvetted
+    }
+
     fn temporary(expected: Expected) -> Shelf {
         static SHELVES: AtomicU32 = AtomicU32::new(0);
         let number = SHELVES.fetch_add(1, Ordering::Relaxed);
         let folder = env::temp_dir().join(format!("synod-tla-{}-{number}", process::id()));
-        Shelf { folder, expected, is_temporary: true }
+        Shelf { folder, expected, is_temporary: true, is_unvetted: false }
     }
 
     /// The text of a file on the shelf: `raft/Raft.tla`.
@@ -149,6 +177,37 @@ impl Shelf {
             name: cfg.to_owned(),
             known: self.models().iter().map(|model| model.cfg.clone()).collect(),
         })
+    }
+
+    /// The files of a model.
+    pub fn module(&self, model: &Model) -> Module {
+        let tla = self.folder.join(model.algorithm()).join(format!("{}.tla", model.module()));
+        Module { tla, cfg: self.folder.join(format!("{}.cfg", model.cfg)) }
+    }
+
+    /// Whether the check of this model looks for deadlocks.
+    pub fn checks_deadlock(&self, model: &Model) -> bool {
+        self.module(model).cfg_text().is_ok_and(|text| cfg::checks_deadlock(&text) == Some(true))
+    }
+
+    /// Whether a cfg such as `raft/MCRaft.small` and all its modules are those that this program was built with.
+    pub fn is_built_in(&self, cfg: &str) -> bool {
+        let model = Model {
+            cfg: cfg.to_owned(),
+            breaks: None,
+            distinct: None,
+            depth: None,
+            when: When::Test,
+            engines: Vec::new(),
+        };
+        let is_packed =
+            |name: String, text: &str| PACKED.iter().any(|(packed, same)| *packed == name && *same == text);
+        let are_packed = |modules: BTreeMap<String, String>| {
+            modules.iter().all(|(name, text)| is_packed(format!("{}/{name}.tla", model.algorithm()), text))
+        };
+        let name = format!("{cfg}.cfg");
+        self.read(&name).is_ok_and(|text| is_packed(name, &text))
+            && self.modules(&model).is_ok_and(are_packed)
     }
 
     /// The model's module and all that it extends or instantiates, each with its text. Modules of the standard library are left out.

@@ -1,4 +1,4 @@
-//! Runs TLC from a `tla2tools.jar`, as a process, and reads the output that it has for tools (`-tool`).
+//! Runs TLC from a `tla2tools.jar`, as a process.
 use std::{
     env,
     ffi::OsString,
@@ -8,8 +8,10 @@ use std::{
     sync::atomic::{AtomicU32, Ordering},
 };
 
-use crate::{Engine, Model, Moment, Outcome, Shelf, TlaError, Verdict, Violation};
+use crate::{Engine, Model, Module, Outcome, Report, Shelf, TlaError, cfg, module::folder_of};
 
+mod output;
+use output::read;
 mod property;
 
 /// The environment variable that says where the jar is.
@@ -24,50 +26,85 @@ pub(crate) fn run(shelf: &Shelf, model: &Model) -> Result<Outcome, TlaError> {
 /// TLC runs once more if it finds the spec wrong: it has happened that TLC could not read a module, and named no place
 /// in it, but had read it a second before and read it again a second later. A real mistake is found the second time, too.
 pub(crate) fn run_and_listen(shelf: &Shelf, model: &Model) -> Result<(Outcome, String), TlaError> {
-    match once(shelf, model) {
-        Err(TlaError::BadSpec { .. }) => once(shelf, model),
-        other => other,
+    let attempt =
+        || once(&shelf.module(model), shelf.checks_deadlock(model), model.name().starts_with("large"));
+    let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
+    let (report, printed) = match attempt()? {
+        Ok(found) => found,
+        Err(_) => attempt()?.map_err(bad)?,
+    };
+    match report.warnings.first() {
+        Some(warning) => Err(bad(format!("{warning}; so its verdict does not count"))),
+        None => Ok((report.outcome, printed)),
     }
 }
 
-fn once(shelf: &Shelf, model: &Model) -> Result<(Outcome, String), TlaError> {
+/// Checks a module of the user's.
+pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, TlaError> {
+    let bad =
+        |why| TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}") };
+    Ok(once(module, checks_deadlock, true)?.map_err(bad)?.0)
+}
+
+/// Whether the environment names a jar that is there.
+pub(crate) fn is_named() -> bool {
+    jar().is_ok()
+}
+
+/// Returns the report with all that TLC printed, or TLC's complaint.
+fn once(
+    module: &Module,
+    checks_deadlock: bool,
+    is_large: bool,
+) -> Result<Result<(Report, String), String>, TlaError> {
     // One model may be checked several times at once, with different edits.
     static RUNS: AtomicU32 = AtomicU32::new(0);
-    let jar = jar()?;
+    let (class_path, cfg, folder) = (class_path()?, module.cfg_text()?, folder_of(&module.tla));
     let number = RUNS.fetch_add(1, Ordering::Relaxed);
     let scratch = env::temp_dir().join(format!("synod-tlc-{}-{number}", std::process::id()));
+    let plain_cfg = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
     fs::create_dir_all(&scratch)
-        .map_err(|error| TlaError::NoTlc { why: format!("{} cannot be made: {error}", scratch.display()) })?;
-    let (module, cfg) =
-        (format!("{}.tla", model.module()), format!("{}.{}.cfg", model.module(), model.name()));
+        .and_then(|()| fs::write(&plain_cfg, cfg::without_deadlock_setting(&cfg)))
+        .map_err(|source| TlaError::Files { path: scratch.clone(), source })?;
     let output = Command::new("java")
-        .args(java_for(model))
+        .args(java_for(is_large))
         // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a shared folder,
         // another TLC may still be reading them.
         .arg(temp_folder(&scratch))
         .arg("-cp")
-        .arg(jar)
-        // One worker searches strictly breadth first, so that stories are shortest. `-deadlock` means: do
-        // not look for any.
-        .args(["tlc2.TLC", "-tool", "-workers", "1", "-deadlock", "-checkpoint", "0", "-metadir"])
+        .arg(class_path)
+        // One worker searches strictly breadth first, so that stories are shortest.
+        .args(["tlc2.TLC", "-tool", "-workers", "1", "-checkpoint", "0"])
+        // `-deadlock` means: do not look for any.
+        .args((!checks_deadlock).then_some("-deadlock"))
+        .arg("-metadir")
         .arg(&scratch)
-        .args(["-config", &cfg, &module])
-        .current_dir(shelf.folder().join(model.algorithm()))
+        .arg("-config")
+        .arg(&plain_cfg)
+        .args(module.tla.file_name())
+        .current_dir(folder)
         .output();
     // What TLC leaves behind is of no use to anybody, and may not be there.
     let _ = fs::remove_dir_all(&scratch);
     let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    let folder = shelf.folder().join(model.algorithm());
-    let name = |said: Option<&str>| {
-        let cfg = fs::read_to_string(folder.join(&cfg)).unwrap_or_default();
-        property::name_of(said, &cfg, &folder)
-    };
-    read(&text, &name).map(|outcome| (outcome, text.into_owned())).map_err(|why| {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let why = if why.is_empty() { format!("{} {stderr}", output.status) } else { why };
-        TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why }
-    })
+    let text = String::from_utf8_lossy(&output.stdout)
+        .replace(&*plain_cfg.to_string_lossy(), &module.cfg.to_string_lossy());
+    match read(&text, &|said| property::name_of(said, &cfg, folder)) {
+        Ok(report) => Ok(Ok((report, text))),
+        Err(why) if why.is_empty() => {
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            Err(TlaError::NoTlc { why: format!("java ended with {}: {}", output.status, stderr.trim()) })
+        }
+        Err(why) => Ok(Err(why)),
+    }
+}
+
+/// The jar of TLC, and then `CLASSPATH`, which may have the community modules.
+fn class_path() -> Result<OsString, TlaError> {
+    let further = env::var_os("CLASSPATH").unwrap_or_default();
+    let further = env::split_paths(&further).filter_map(|path| std::path::absolute(path).ok());
+    env::join_paths([jar()?].into_iter().chain(further))
+        .map_err(|error| TlaError::NoTlc { why: format!("{JAR}: {error}") })
 }
 
 fn temp_folder(folder: &Path) -> OsString {
@@ -77,9 +114,9 @@ fn temp_folder(folder: &Path) -> OsString {
 }
 
 /// The options for Java. With most models, much of the time goes into compiling TLC itself, and a quick compilation saves up to half
-/// of it. Those that are called large run long enough for a thorough one. Several may run at once, so each keeps to one core.
-fn java_for(model: &Model) -> &'static [&'static str] {
-    if model.name().starts_with("large") {
+/// of it. Large ones run long enough for a thorough one. Several may run at once, so each keeps to one core.
+fn java_for(is_large: bool) -> &'static [&'static str] {
+    if is_large {
         &["-XX:+UseParallelGC", "-XX:ParallelGCThreads=1"]
     } else {
         &["-XX:+UseParallelGC", "-XX:ParallelGCThreads=1", "-XX:TieredStopAtLevel=1"]
@@ -95,225 +132,5 @@ fn jar() -> Result<PathBuf, TlaError> {
         Ok(std::path::absolute(&jar).unwrap_or(jar))
     } else {
         Err(TlaError::NoTlc { why: format!("{JAR} names {}, which is no file", jar.display()) })
-    }
-}
-
-/// A message of TLC: code, class, text.
-struct Message<'a> {
-    code: u32,
-    class: u32,
-    text: &'a str,
-}
-
-const ERROR: u32 = 1;
-const BUG: u32 = 2;
-const WARNING: u32 = 3;
-
-const SUCCESS: u32 = 2193;
-const STATISTICS: u32 = 2199;
-const DEPTH: u32 = 2194;
-const STATE: u32 = 2217;
-/// Messages that announce the counterexample. They are no verdict themselves.
-const BEHAVIOUR_FOLLOWS: [u32; 2] = [2121, 2264];
-const INVARIANT_VIOLATED: [u32; 2] = [2107, 2110];
-const PROPERTY_VIOLATED: [u32; 3] = [2108, 2112, 2116];
-
-/// Warnings after which a verdict is not one about the model as it is written, and why. TLC warns of much else: of the garbage
-/// collector, of a set of symmetry that is too small to help, and newer ones of an invariant that no variable is in (2149).
-const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
-    (2139, "the next-state relation may leave out a variable"),
-    (2140, "the next-state relation leaves out a variable"),
-    (2141, "an EXCEPT changes nothing"),
-    (2142, "an EXCEPT changes nothing"),
-    (2143, "an action changes what it calls UNCHANGED, and was left out"),
-    (2144, "an EXCEPT changes nothing"),
-    (2156, "TLC cannot do a part of it"),
-    (2166, "a state may have been taken for another one"),
-    (2257, "properties were not checked"),
-    (2279, "symmetry is not sound for its properties"),
-    (2284, "constraints are not sound for its properties"),
-    (2301, "a temporal quantifier was not looked at"),
-    (2400, "an operator is computed by Java code that was made for another one"),
-    (2402, "an operator is computed by Java code that was made for another one"),
-];
-
-/// Anything that is not plainly a verdict is an error, in TLC's words. `name` finds the name of a property that is no invariant, given
-/// what TLC says of it.
-fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Outcome, String> {
-    let messages = messages(output);
-    let mut violated: Option<Option<String>> = None;
-    let mut story = Vec::new();
-    let (mut distinct, mut depth, mut success) = (None, None, false);
-    for message in &messages {
-        match message.code {
-            code if INVARIANT_VIOLATED.contains(&code) => {
-                violated = Some(subject(message.text, "Invariant ").map(str::to_owned))
-            }
-            code if PROPERTY_VIOLATED.contains(&code) => {
-                // "Property … is violated by the initial state", "Action property … is violated", "Temporal properties were violated".
-                violated = Some(name(subject(message.text, "roperty ")))
-            }
-            code if BEHAVIOUR_FOLLOWS.contains(&code) => {}
-            STATE => story.push(moment(message.text)),
-            SUCCESS => success = true,
-            STATISTICS => distinct = number_before(message.text, " distinct states"),
-            DEPTH => depth = number_before(message.text, "."),
-            _ if [ERROR, BUG].contains(&message.class) => {
-                return Err(format!("{} {}", message.text.trim(), complaints(output)).trim().to_owned());
-            }
-            code if message.class == WARNING => {
-                if let Some((_, why)) = SPOILS_THE_VERDICT.iter().find(|(spoils, _)| *spoils == code) {
-                    return Err(format!("{}; so its verdict does not count: {why}", message.text.trim()));
-                }
-            }
-            _ => {}
-        }
-    }
-    match (violated, success, distinct, depth) {
-        (Some(property), false, Some(distinct), _) => Ok(Outcome {
-            depth: story.len() as u64,
-            distinct,
-            verdict: Verdict::Violated(Violation { property, story }),
-        }),
-        (None, true, Some(distinct), Some(depth)) => Ok(Outcome { verdict: Verdict::Holds, distinct, depth }),
-        _ => Err(messages
-            .last()
-            .map_or(String::new(), |last| format!("no verdict; it ended with: {}", last.text.trim()))),
-    }
-}
-
-/// Returns the mistakes that the parser found. It writes them between the messages, and once for every module that
-/// extends the one with the mistake.
-fn complaints(output: &str) -> String {
-    const PROGRESS: [&str; 2] = ["Parsing file ", "Semantic processing of module "];
-    let beside = output.split("@!@!@ENDMSG ").skip(1);
-    let beside =
-        beside.flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1));
-    let mut lines: Vec<&str> = Vec::new();
-    for line in beside.map(str::trim) {
-        if !line.is_empty() && !PROGRESS.iter().any(|it| line.starts_with(it)) && !lines.contains(&line) {
-            lines.push(line);
-        }
-    }
-    lines.join(" ")
-}
-
-/// What stands between `@!@!@STARTMSG code:class @!@!@` and `@!@!@ENDMSG code @!@!@`.
-fn messages(output: &str) -> Vec<Message<'_>> {
-    let parse = |part: &'_ str| -> Option<(u32, u32)> {
-        let (code, class) = part.split_once(" @!@!@")?.0.split_once(':')?;
-        Some((code.parse().ok()?, class.parse().ok()?))
-    };
-    let parts = output.split("@!@!@STARTMSG ").skip(1);
-    let message = |part| {
-        let (code, class) = parse(part)?;
-        let text = part.split_once('\n')?.1;
-        Some(Message { code, class, text: text.split("@!@!@ENDMSG").next()? })
-    };
-    parts.filter_map(message).collect()
-}
-
-/// `3: <Action line 1, col 1 … of module M>`, then a conjunct for each variable.
-fn moment(text: &str) -> Moment {
-    let (head, conjuncts) = text.split_once('\n').unwrap_or((text, ""));
-    let action = head.split_once('<').and_then(|(_, rest)| rest.split([' ', '>']).next());
-    let conjuncts = format!("\n{conjuncts}");
-    let variable = |conjunct: &str| {
-        let (name, value) = conjunct.split_once('=')?;
-        let value = value.split_whitespace().collect::<Vec<_>>().join(" ");
-        Some((name.trim().to_owned(), value))
-    };
-    Moment {
-        action: action.filter(|name| *name != "Initial").map(str::to_owned),
-        state: conjuncts.split("\n/\\ ").skip(1).filter_map(variable).collect(),
-    }
-}
-
-/// What TLC says `is violated`, which stands after this word.
-fn subject<'a>(text: &'a str, word: &str) -> Option<&'a str> {
-    Some(text.split_once(word)?.1.split_once(" is violated")?.0.trim())
-}
-
-fn number_before(text: &str, after: &str) -> Option<u64> {
-    text.split(after).next()?.rsplit(' ').next()?.replace(',', "").parse().ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn unknown(_: Option<&str>) -> Option<String> {
-        None
-    }
-
-    fn message(code: u32, class: u32, text: &str) -> String {
-        format!("@!@!@STARTMSG {code}:{class} @!@!@\n{text}\n@!@!@ENDMSG {code} @!@!@\n")
-    }
-
-    /// What TLC writes of a model that holds, with a warning before its verdict.
-    fn with_a_warning(code: u32, text: &str) -> String {
-        [
-            message(2262, 0, "TLC2 Version 2.20"),
-            message(code, WARNING, text),
-            message(2193, 0, "Model checking completed. No error has been found."),
-            message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue."),
-            message(2194, 0, "The depth of the complete state graph search is 3."),
-        ]
-        .concat()
-    }
-
-    #[test]
-    fn a_warning_refuses_a_verdict_only_if_it_is_about_it() {
-        for (code, text) in [
-            (2149, "The invariant Bounds is a constant-level formula."),
-            (2401, "Please run the Java VM with a throughput optimized garbage collector."),
-            (2300, "The set of symmetry has one element."),
-            (9999, "Something that a TLC to come will say."),
-        ] {
-            let holds = Outcome { verdict: Verdict::Holds, distinct: 5, depth: 3 };
-            assert_eq!(read(&with_a_warning(code, text), &unknown), Ok(holds), "{text}");
-        }
-        for (code, text) in [
-            (2143, "The variable x was changed while it is specified as UNCHANGED"),
-            (2279, "Declaring symmetry during liveness checking is dangerous."),
-        ] {
-            let refused = read(&with_a_warning(code, text), &unknown).unwrap_err();
-            assert!(refused.starts_with(text) && refused.contains("does not count"), "{refused}");
-        }
-    }
-
-    #[test]
-    fn what_is_violated_has_the_name_that_tlc_gives_it() {
-        let place = "line 122, col 23 to line 122, col 41 of module TwoPhase";
-        for (code, text, said) in [
-            (2107, "Invariant TypeOK is violated by the initial state:\nx = 1", Some("TypeOK")),
-            (2110, "Invariant Agreement is violated.", Some("Agreement")),
-            (2108, "Property Refines is violated by the initial state:\nx = 1", Some("Refines")),
-            (2112, "Action property GrowsOnly is violated.", Some("GrowsOnly")),
-            (2112, &format!("Action property {place} is violated."), Some(place)),
-            (2116, "Temporal properties were violated.", None),
-        ] {
-            let output = message(code, ERROR, text)
-                + &message(2217, 4, "1: <Initial predicate>\n/\\ x = 1")
-                + &message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue.");
-            let found = read(&output, &|said| said.map(str::to_owned)).expect("it is a verdict").verdict;
-            let Verdict::Violated(violation) = found else { panic!("{text}: {found:?}") };
-            assert_eq!(violation.property.as_deref(), said, "{text}");
-        }
-    }
-
-    #[test]
-    fn a_mistake_in_a_spec_is_told_with_its_place_and_once() {
-        let mistake = "Semantic errors:\n\nline 116, col 9 to line 116, col 11 of module Raft\n\nUnknown operator: `Foo'.\n";
-        let output = format!(
-            "@!@!@STARTMSG 2220:0 @!@!@\nStarting SANY...\n@!@!@ENDMSG 2220 @!@!@\nParsing file Raft.tla\n\
-             Semantic processing of module Raft\n{mistake}Semantic processing of module MCRaft\n{mistake}\
-             @!@!@STARTMSG 3002:1 @!@!@\nParsing or semantic analysis failed.\n@!@!@ENDMSG 3002 @!@!@\n"
-        );
-        assert_eq!(
-            read(&output, &unknown).unwrap_err(),
-            "Parsing or semantic analysis failed. Semantic errors: \
-             line 116, col 9 to line 116, col 11 of module Raft Unknown operator: `Foo'."
-        );
     }
 }

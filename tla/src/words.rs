@@ -9,12 +9,12 @@ pub(crate) fn words(expr: &Expr) -> String {
     let two = |left: &Expr, sign: &str, right: &Expr| format!("{} {sign} {}", inner(left), inner(right));
     let list = |items: &[Expr]| items.iter().map(words).collect::<Vec<_>>().join(", ");
     let bound = |sign: &str, name: &str, set: &Expr, body: &Expr| {
-        format!("{sign} {name} \\in {} : {}", words(set), words(body))
+        format!("{sign} {} \\in {} : {}", as_written(name), words(set), words(body))
     };
     match expr {
         Expr::Lit(Value::Str(text)) => format!("\"{text}\""),
         Expr::Lit(value) => format_value(value),
-        Expr::Var(name) => name.to_string(),
+        Expr::Var(name) => as_written(name).into(),
         Expr::Prime(name) => format!("{name}'"),
         Expr::OldValue => "@".into(),
         Expr::And(left, right) => two(left, "/\\", right),
@@ -56,14 +56,21 @@ pub(crate) fn words(expr: &Expr) -> String {
         Expr::Domain(function) => format!("DOMAIN {}", inner(function)),
         Expr::Exists(name, set, body) => bound("\\E", name, set, body),
         Expr::Forall(name, set, body) => bound("\\A", name, set, body),
+        // The translation has put a guard around this expression.
+        Expr::If(_, guarded, otherwise) if matches!(**otherwise, Expr::Assert(..)) => words(guarded),
         Expr::If(condition, then, otherwise) => {
             format!("IF {} THEN {} ELSE {}", words(condition), words(then), words(otherwise))
         }
         Expr::Unchanged(variables) => format!("UNCHANGED <<{}>>", variables.join(", ")),
         // A definition that was put in the place of its call.
-        Expr::LabeledAction(_, body) | Expr::Let(_, _, body) => words(body),
+        Expr::LabeledAction(_, body) | Expr::Let(_, _, body) | Expr::TLCEval(body) => words(body),
         _ => "…".into(),
     }
+}
+
+/// A bound name without the number that the translation gives it.
+fn as_written(name: &str) -> &str {
+    name.split('$').next().unwrap_or(name)
 }
 
 /// With parentheses where it is made of parts.

@@ -30,7 +30,7 @@ pub(super) fn told(
     model: &Model,
     story: &[Moment],
 ) -> Option<Vec<(String, Vec<Value>)>> {
-    let shelf = shelf.copy(model.algorithm()).ok()?;
+    let shelf = shelf.copy(model.algorithm()).ok()?.unvetted();
     let modules = modules(&shelf, model)?;
     let cfg = fs::read_to_string(shelf.folder().join(format!("{}.cfg", model.cfg))).ok()?;
     let definitions = Definitions::new(story);

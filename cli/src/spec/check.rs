@@ -9,7 +9,7 @@ use std::{
 
 use anstream::{eprintln, print, println};
 use serde_json::json;
-use synod_tla::{Engine, Model, Outcome, Shelf, TlaError, Verdict, Violation, When};
+use synod_tla::{Engine, Model, Outcome, Refusal, Shelf, TlaError, Verdict, Violation, When};
 
 use super::{SpecArgs, actions, film::Filmed, value::Value};
 use synod_lab::sweep::hunt::hunt;
@@ -25,13 +25,13 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
         Ok(shelf) => shelf,
         Err(error @ TlaError::BadExpectations { .. }) if args.specs.is_some() => {
             eprintln!(
-                "error: {error}\n--specs takes a folder like tla/, with an expected.toml in each of its folders"
+                "error: {error}\n--specs takes a folder like tla/, with an expected.toml in each of its folders; `synod spec My.tla` needs none"
             );
             return Exit::Usage;
         }
         Err(error) => return complain(&error),
     };
-    let engine = if args.engine == "tlc" { Engine::Tlc } else { Engine::TlaChecker };
+    let engine = engine(args).unwrap_or(Engine::TlaChecker);
     let models = match choose(shelf.models(), args, engine) {
         Ok(models) => models,
         Err(error) => {
@@ -48,7 +48,7 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
     let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
     let run = |place: u64| {
         let (model, began) = (models[place as usize], Instant::now());
-        (Checked { model, outcome: engine.run(&shelf, model) }, began.elapsed())
+        (Checked::of(&shelf, model, self::engine(args)), began.elapsed())
     };
     let mut tell = |(checked, took): (Checked<'_>, Duration)| {
         worst = worst.max(checked.exit());
@@ -61,6 +61,9 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
         }
         match &checked.outcome {
             Ok(outcome) => {
+                if let Some(refusal) = &checked.refusal {
+                    println!("{refusal}; TLC checked the model");
+                }
                 println!(
                     "{:width$}  {}  ({:.1} s)",
                     checked.model.cfg,
@@ -72,7 +75,10 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
                 {
                     print!(
                         "{}",
-                        story(violation, actions::told(&shelf, engine, checked.model, &violation.story))
+                        story(
+                            violation,
+                            actions::told(&shelf, checked.engine(engine), checked.model, &violation.story)
+                        )
                     );
                 }
             }
@@ -90,11 +96,20 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
     hunt(0..models.len() as u64, jobs, &AtomicBool::new(false), &run, &mut |_, checked| tell(checked));
     if args.json {
         println!("{:#}", json!({ "engine": engine.name(), "exit": worst as u8, "models": documents }));
+    } else if models.iter().any(|model| !shelf.checks_deadlock(model)) {
+        eprintln!(
+            "note: deadlocks are looked for only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`"
+        );
     }
     match filmed.write(&shelf, engine) {
         Ok(()) => worst,
         Err(failure) => refuse(&failure),
     }
+}
+
+/// The engine that the command line names.
+pub(super) fn engine(args: &SpecArgs) -> Option<Engine> {
+    Engine::ALL.into_iter().find(|engine| args.engine.as_deref() == Some(engine.name()))
 }
 
 /// In a checkout its own specs count, since the user may have edited them after the build.
@@ -121,7 +136,10 @@ fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Ve
         algorithms.extend(held_to_specs.map(|it| -> &str { it.name() }));
         algorithms.sort();
         algorithms.dedup();
-        return Err(format!("there is no spec of {algorithm}; there are: {}", algorithms.join(", ")));
+        return Err(format!(
+            "there is no spec of {algorithm}; there are: {}. A module of your own is named by its file: My.tla",
+            algorithms.join(", ")
+        ));
     }
     // The user names a folder of specs, or an algorithm, whose runs are checked against one module.
     let is_of = |model: &&Model| match &args.algorithm {
@@ -165,9 +183,34 @@ fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
 struct Checked<'a> {
     model: &'a Model,
     outcome: Result<Outcome, TlaError>,
+    /// Why TLC took over from the built-in engine.
+    refusal: Option<Refusal>,
+    checks_deadlock: bool,
 }
 
-impl Checked<'_> {
+impl<'a> Checked<'a> {
+    fn of(shelf: &Shelf, model: &'a Model, engine: Option<Engine>) -> Self {
+        let (outcome, refusal) = match engine.unwrap_or(Engine::TlaChecker).run(shelf, model) {
+            Err(TlaError::Refused { refusal, .. }) if engine.is_none() => match Engine::Tlc.run(shelf, model)
+            {
+                Err(TlaError::NoTlc { why }) => (Err(TlaError::Refused { refusal, no_tlc: Some(why) }), None),
+                outcome => (outcome, Some(refusal)),
+            },
+            outcome => (outcome, None),
+        };
+        let outcome = outcome.map_err(|error| match error {
+            TlaError::BadSpec { why, .. } if !shelf.is_built_in(&model.cfg) => {
+                TlaError::BadModule { path: shelf.module(model).tla, why }
+            }
+            error => error,
+        });
+        Checked { model, outcome, refusal, checks_deadlock: shelf.checks_deadlock(model) }
+    }
+
+    fn engine(&self, asked: Engine) -> Engine {
+        if self.refusal.is_some() { Engine::Tlc } else { asked }
+    }
+
     fn line(&self, outcome: &Outcome) -> String {
         match (self.model.compare(outcome), &self.model.breaks) {
             (Ok(()), None) => format!("holds: {outcome}"),
@@ -194,13 +237,15 @@ impl Checked<'_> {
                 "distinct": outcome.distinct,
                 "depth": outcome.depth,
                 "difference": self.model.compare(outcome).err(),
+                "checks_deadlock": self.checks_deadlock,
+                "left_to_tlc": self.refusal.as_ref().map(ToString::to_string),
             }),
             Err(error) => json!({ "cfg": cfg, "as_expected": false, "error": error.to_string() }),
         }
     }
 }
 
-fn refuse(failure: &Failure) -> Exit {
+pub(super) fn refuse(failure: &Failure) -> Exit {
     eprintln!("error: {}", told(&failure.error));
     failure.exit
 }
@@ -210,9 +255,9 @@ pub(crate) fn complain(error: &TlaError) -> Exit {
     exit(error)
 }
 
-fn exit(error: &TlaError) -> Exit {
+pub(super) fn exit(error: &TlaError) -> Exit {
     match error {
-        TlaError::NoSuchModel { .. } => Exit::Usage,
+        TlaError::NoSuchModel { .. } | TlaError::Refused { .. } | TlaError::BadModule { .. } => Exit::Usage,
         TlaError::LimitReached { .. } => Exit::Inconclusive,
         TlaError::Files { .. } | TlaError::NoTlc { .. } => Exit::Environment,
         TlaError::BadExpectations { .. } | TlaError::BadSpec { .. } => Exit::Internal,
@@ -220,7 +265,7 @@ fn exit(error: &TlaError) -> Exit {
 }
 
 /// The first state in full, and then what each action changed. Without `told`, actions have the names that the engine gives them.
-fn story(violation: &Violation, told: Option<Vec<(String, Vec<Value>)>>) -> String {
+pub(super) fn story(violation: &Violation, told: Option<Vec<(String, Vec<Value>)>>) -> String {
     let call = |(name, arguments): (String, Vec<Value>)| {
         let arguments: Vec<_> = arguments.iter().map(Value::to_string).collect();
         if arguments.is_empty() { name } else { format!("{name}({})", arguments.join(", ")) }

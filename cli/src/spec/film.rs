@@ -8,7 +8,7 @@ use anstream::eprintln;
 use serde_json::{Map, Value as Json};
 use synod_film::{Act, Film, Handled};
 use synod_protocol::Violation as Broken;
-use synod_tla::{Engine, Model, Moment, Shelf, Violation};
+use synod_tla::{Engine, Model, Moment, Report, Shelf, Verdict, Violation};
 
 use super::{SpecArgs, actions, value::Value};
 use crate::{failure::Failure, film};
@@ -39,8 +39,7 @@ impl<'a> Filmed<'a> {
     /// # Errors
     /// The page or the picture cannot be written.
     pub(super) fn write(&self, shelf: &Shelf, engine: Engine) -> Result<(), Failure> {
-        let SpecArgs { html, svg, .. } = self.args;
-        if html.is_none() && svg.is_none() {
+        if self.args.html.is_none() && self.args.svg.is_none() {
             return Ok(());
         }
         let Some((model, violation, _)) = &self.found else {
@@ -49,14 +48,42 @@ impl<'a> Filmed<'a> {
             );
             return Ok(());
         };
-        let film = behaviour(shelf, engine, model, violation);
+        self.save(&behaviour(shelf, engine, model, violation), &model.cfg)
+    }
+
+    /// Films the counterexample of a module of the user's.
+    ///
+    /// # Errors
+    /// The page or the picture cannot be written.
+    pub(super) fn write_own(&self, name: &str, report: &Report) -> Result<(), Failure> {
+        match &report.outcome.verdict {
+            _ if self.args.html.is_none() && self.args.svg.is_none() => Ok(()),
+            Verdict::Violated(violation) if !violation.story.is_empty() => {
+                let (nodes, acts) = acts(&violation.story, Vec::new(), report.repeats_from);
+                let property = violation.to_string();
+                let broken =
+                    Broken { property: property.clone().into(), story: "this behaviour violates it".into() };
+                self.save(
+                    &Film::of_behaviour(name, &nodes, &acts).held_to(vec![property]).violated(broken),
+                    name,
+                )
+            }
+            _ => {
+                eprintln!("{name} has no counterexample, so there is no film");
+                Ok(())
+            }
+        }
+    }
+
+    fn save(&self, film: &Film, name: &str) -> Result<(), Failure> {
+        let SpecArgs { html, svg, .. } = self.args;
         if let Some(page) = html {
-            film::write(&film, page)?;
-            eprintln!("wrote {}: {}", page.display(), model.cfg);
+            film::write(film, page)?;
+            eprintln!("wrote {}: {name}", page.display());
         }
         if let Some(picture) = svg {
             film::save_picture(picture, &film.svg(None).map_err(Failure::usage)?)?;
-            eprintln!("wrote {}: {}", picture.display(), model.cfg);
+            eprintln!("wrote {}: {name}", picture.display());
         }
         Ok(())
     }
@@ -70,8 +97,29 @@ fn behaviour(shelf: &Shelf, engine: Engine, model: &Model, violation: &Violation
     if let Some(again) = again {
         story.remove(again);
     }
-    let mut moments: Vec<State> = story.iter().map(State::new).collect();
     let told = actions::told(shelf, engine, model, &story).unwrap_or_default();
+    let (nodes, acts) = acts(&story, told, again);
+    let property = violation.property.as_ref().or(model.breaks.as_ref());
+    let property: &str = property.map_or("a property of the model", String::as_str);
+    let invariants = invariants(shelf, model);
+    let is_invariant = invariants.iter().any(|name| name == property);
+    let says =
+        actions::definition(shelf, model, property).map_or("it".to_owned(), |says| format!("“{says}”"));
+    let story = match model.name() {
+        name if name.starts_with("bug_") => format!("{says} breaks, by a mistake that was put into the spec"),
+        _ if !is_invariant => format!("{says} does not come true here, however long one waits"),
+        name if name.starts_with("wit_") => format!("{says} need not hold, and this is a witness"),
+        _ => format!("{says} does not hold after the last action"),
+    };
+    let held = invariants.into_iter().take_while(|name| name != property).filter(|_| is_invariant);
+    let held: Vec<String> = held.chain([property.to_owned()]).collect();
+    let broken = Broken { property: property.to_owned().into(), story };
+    Film::of_behaviour(&model.cfg, &nodes, &acts).held_to(held).violated(broken)
+}
+
+/// The nodes and the steps of a counterexample. `told` has the actions with their arguments, and `again` is where a loop begins.
+fn acts(story: &[Moment], told: Vec<(String, Vec<Value>)>, again: Option<usize>) -> (Vec<String>, Vec<Act>) {
+    let mut moments: Vec<State> = story.iter().map(State::new).collect();
     for (moment, (name, arguments)) in moments.iter_mut().skip(1).zip(told) {
         (moment.name, moment.arguments) = (Some(name), arguments);
     }
@@ -98,22 +146,7 @@ fn behaviour(shelf: &Shelf, engine: Engine, model: &Model, violation: &Violation
         };
         acts.push(Act { name, node: None, handled: None, states: last.states.clone() });
     }
-    let property = violation.property.as_ref().or(model.breaks.as_ref());
-    let property: &str = property.map_or("a property of the model", String::as_str);
-    let invariants = invariants(shelf, model);
-    let is_invariant = invariants.iter().any(|name| name == property);
-    let says =
-        actions::definition(shelf, model, property).map_or("it".to_owned(), |says| format!("“{says}”"));
-    let story = match model.name() {
-        name if name.starts_with("bug_") => format!("{says} breaks, by a mistake that was put into the spec"),
-        _ if !is_invariant => format!("{says} does not come true here, however long one waits"),
-        name if name.starts_with("wit_") => format!("{says} need not hold, and this is a witness"),
-        _ => format!("{says} does not hold after the last action"),
-    };
-    let held = invariants.into_iter().take_while(|name| name != property).filter(|_| is_invariant);
-    let held: Vec<String> = held.chain([property.to_owned()]).collect();
-    let broken = Broken { property: property.to_owned().into(), story };
-    Film::of_behaviour(&model.cfg, &nodes, &acts).held_to(held).violated(broken)
+    (nodes, acts)
 }
 
 /// A state, and the action that led to it.

@@ -39,3 +39,52 @@ fn an_edited_spec_is_checked_and_its_story_names_the_actions() {
     assert_eq!(output.status.code(), Some(2));
     assert!(stderr(&output).contains("--specs takes a folder"), "{}", stderr(&output));
 }
+
+const OWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tla/tests/specs");
+
+#[test]
+fn a_module_is_checked_with_its_cfg() {
+    for (line, code, said) in [
+        ("spec Lease.tla", 0, "holds: 2 distinct states, depth 2; no deadlock"),
+        ("spec Wallet.tla", 1, "balance = 150"),
+        ("spec TwoLocks.tla", 1, "deadlock: no action is enabled"),
+        ("spec Clock.tla --cfg ends", 0, "deadlocks were not looked for"),
+        ("spec Clock.tla --cfg weak", 1, "and so on for ever"),
+        ("spec Square.tla --json", 1, "\"violated\": \"NotNegative\""),
+        ("spec Clock.tla", 2, "name one with --cfg"),
+        (
+            "spec Library.tla --cfg Bit.small.cfg --engine tla-checker",
+            2,
+            "Bit.small.cfg:1: the built-in engine",
+        ),
+    ] {
+        let output = synod(Path::new(OWN), line);
+        let text = stdout(&output) + &stderr(&output);
+        assert!(output.status.code() == Some(code) && text.contains(said), "{line}: {text}");
+    }
+}
+
+#[test]
+fn a_folder_with_expectations_is_read_as_tlc_reads_it() {
+    let here = folder("spec-own");
+    fs::create_dir(here.join("own")).expect("a folder can be made");
+    for file in ["Square.tla", "Square.small.cfg", "TwoLocks.tla", "TwoLocks.small.cfg"] {
+        fs::copy(Path::new(OWN).join(file), here.join("own").join(file)).expect("it can be copied");
+    }
+    let expected = "model = [{ cfg = 'own/Square.small', breaks = 'NotNegative' }, { cfg = 'own/TwoLocks.small', distinct = 6 }]";
+    fs::write(here.join("own/expected.toml"), expected).expect("it can be written");
+    let output = synod(&here, "spec own --specs .");
+    assert!(
+        output.status.success() && stderr(&output).contains("deadlocks are looked for only"),
+        "{}",
+        stdout(&output)
+    );
+    fs::write(here.join("own/TwoLocks.small.cfg"), "SPECIFICATION Spec CHECK_DEADLOCK TRUE")
+        .expect("it can be written");
+    let output = synod(&here, "spec own --specs .");
+    assert!(
+        output.status.code() == Some(1) && stdout(&output).contains("deadlock freedom is violated"),
+        "{}",
+        stdout(&output)
+    );
+}

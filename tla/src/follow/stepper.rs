@@ -1,7 +1,7 @@
 //! Takes the states of a trace spec from one event of a trace to the next.
 use std::{
     collections::{BTreeMap, HashMap},
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::Arc,
 };
 
@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use tla_checker::{
     ast::{Env, Expr, Spec, State, Value},
     checker::{format_eval_error, prepare_spec},
-    eval::{EvalError, init_states, set_symbolic_integers},
+    eval::{EvalError, eval, init_states, set_symbolic_integers},
     load::prepare_from_path,
     stdlib::is_stdlib_module,
 };
@@ -21,7 +21,11 @@ use super::{
     successors::Successors,
     values::{constant, field, value},
 };
-use crate::{Engine, Shelf, TlaError, explain::failing_conjunct};
+use crate::{
+    Engine, Refusal, Shelf, TlaError,
+    explain::failing_conjunct,
+    translate::{Purpose, Translated, translate},
+};
 
 /// A trace spec that was read once, with the modules that it extends, and the trace that it follows.
 pub(super) struct Stepper {
@@ -34,7 +38,6 @@ pub(super) struct Stepper {
     tidy: Option<Successors>,
     invariants: Vec<Invariant>,
     constants: Env,
-    symbolic_integers: bool,
     trace: Arc<Vec<Value>>,
     /// The place of `msgs` among the variables, if old messages may be forgotten.
     messages: Option<usize>,
@@ -84,19 +87,36 @@ impl Stepper {
         for (name, json) in constants {
             values.push((Arc::from(*name), constant(json).ok_or_else(|| bad(format!("a null in {name}")))?));
         }
-        let prepared = prepare_from_path(&file("tla"), Some(&file("follow.cfg")), &values)
-            .map_err(|error| bad(error.to_string()))?;
-        if let Some(warning) = prepared.warnings.first() {
-            return Err(bad(format!("it warns: {}", warning.value)));
-        }
-        let (mut spec, config) = (prepared.spec, prepared.checker_config);
-        set_symbolic_integers(config.symbolic_integers);
-        let (constants, definitions) =
-            prepare_spec(&spec, &prepared.domains, config.spec_path.as_ref(), true)
-                .map_err(|error| bad(format!("{error:?}")))?;
-        // From here on all definitions are the spec's own, so that the extended modules are not read again.
-        spec.definitions = definitions;
-        spec.extends.retain(|module| is_stdlib_module(module));
+        let (tla, cfg) = (file("tla"), file("follow.cfg"));
+        let (spec, constants, path) = if shelf.is_built_in(&format!("{module}.follow")) {
+            read_unvetted(&tla, &cfg, &values)
+                .map(|(spec, constants)| (spec, constants, Some(tla)))
+                .map_err(bad)?
+        } else {
+            let given: Vec<&str> = values.iter().map(|(name, _)| &**name).collect();
+            let translated =
+                translate(&tla, &cfg, Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY] });
+            let refused = |refusal: Refusal| TlaError::BadModule {
+                path: format!("{}:{}", refusal.file, refusal.line).into(),
+                why: format!("trace validation does not take {}", refusal.construct),
+            };
+            let Translated { spec, assumptions, constraints, at, .. } = translated.map_err(refused)?;
+            if !constraints.is_empty()
+                || !spec.safety_properties.is_empty()
+                || !spec.liveness_properties.is_empty()
+            {
+                return Err(refused(
+                    at.refuse("a cfg with a CONSTRAINT, or a PROPERTY that is no invariant"),
+                ));
+            }
+            let mut constants: Env = values.into_iter().collect();
+            for (at, assumption) in assumptions {
+                if !matches!(eval(&assumption, &mut constants, &spec.definitions), Ok(Value::Bool(true))) {
+                    return Err(refused(at.refuse("constants for which this assumption is not true")));
+                }
+            }
+            (spec, constants, None)
+        };
         let names = spec.invariant_names.iter().map(|name| name.clone().unwrap_or_else(|| Arc::from("?")));
         let invariants = names.zip(&spec.invariants).filter(|(name, _)| **name != *NOT_ACCEPTED);
         let may_forget = spec.definitions.contains_key(ONLY_RECEIVED);
@@ -106,11 +126,10 @@ impl Stepper {
             tidy: spec.definitions.get(TIDY).map(|(_, tidy)| Successors::of(Expr::clone(tidy), &spec)),
             invariants: invariants.map(|(name, body)| Invariant::new(name, body.clone())).collect(),
             constants,
-            symbolic_integers: config.symbolic_integers,
             trace: Arc::default(),
             messages: spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget),
             last_handled: HashMap::new(),
-            path: config.spec_path,
+            path,
             module,
             spec,
         })
@@ -119,7 +138,7 @@ impl Stepper {
     /// Sets the trace, and returns the initial states.
     pub(super) fn begin(&mut self, events: &[Json]) -> Result<Vec<State>, TlaError> {
         // The engine keeps its settings and the instances of a spec per thread, and another spec may have been there since.
-        set_symbolic_integers(self.symbolic_integers);
+        set_symbolic_integers(true);
         if !self.spec.instances.is_empty() {
             prepare_spec(&self.spec, &self.constants, self.path.as_ref(), true)
                 .map_err(|error| self.bad(format!("{error:?}")))?;
@@ -286,6 +305,24 @@ impl Stepper {
     }
 }
 
+/// Reads a trace spec of this crate with the engine's own reader, and returns it with the values of its constants.
+fn read_unvetted(tla: &Path, cfg: &Path, values: &[(Arc<str>, Value)]) -> Result<(Spec, Env), String> {
+    let prepared = prepare_from_path(tla, Some(cfg), values).map_err(|error| error.to_string())?;
+    if let Some(warning) = prepared.warnings.first() {
+        return Err(format!("it warns: {}", warning.value));
+    }
+    // Otherwise `Nat` would end at 100.
+    set_symbolic_integers(true);
+    let mut spec = prepared.spec;
+    let (constants, definitions) = prepare_spec(&spec, &prepared.domains, Some(&prepared.spec_path), true)
+        .map_err(|error| format!("{error:?}"))?;
+    // From here on all definitions are the spec's own, so that the extended modules are not read again.
+    spec.definitions = definitions;
+    spec.extends.retain(|module| is_stdlib_module(module));
+    Ok((spec, constants))
+}
+
 pub(super) fn bad_spec(module: &str, why: String) -> TlaError {
+    let why = Refusal::in_error(&why).map_or(why, |refusal| refusal.to_string());
     TlaError::BadSpec { engine: Engine::TlaChecker, cfg: format!("{module}.follow"), why }
 }

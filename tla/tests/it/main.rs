@@ -1,6 +1,7 @@
 //! The specs and the code that they are about: every small model, the engine on traces made by hand, and recorded runs of each
 //! algorithm.
 mod models;
+mod modules;
 mod edits;
 mod constants;
 mod follow;

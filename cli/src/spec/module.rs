@@ -1,0 +1,99 @@
+//! `synod spec My.tla`: checks a module of the user's, which has no expected result.
+use std::{path::Path, time::Instant};
+
+use anstream::{eprintln, print, println};
+use serde_json::{Map, Value as Json, json};
+use synod_tla::{Module, Moment, Report, TlaError, Verdict, Violation};
+
+use super::{
+    SpecArgs,
+    check::{complain, engine, exit, refuse, story},
+    film::Filmed,
+};
+use crate::exit::Exit;
+
+pub(super) fn check(args: &SpecArgs, file: &Path) -> Exit {
+    if args.specs.is_some() || args.cfg.len() > 1 {
+        eprintln!("error: a .tla file is checked with one cfg, and without --specs");
+        return Exit::Usage;
+    }
+    let filmed = match Filmed::new(args) {
+        Ok(filmed) => filmed,
+        Err(failure) => return refuse(&failure),
+    };
+    let began = Instant::now();
+    let checked = Module::find(file, args.cfg.first().map(String::as_str))
+        .and_then(|it| Ok((it.check(engine(args))?, it)));
+    let (report, module) = match checked {
+        Ok(checked) => checked,
+        Err(error) if args.json => {
+            let is_refused = matches!(error, TlaError::Refused { .. });
+            println!(
+                "{:#}",
+                json!({ "exit": exit(&error) as u8, "error": error.to_string(), "refused": is_refused })
+            );
+            return exit(&error);
+        }
+        Err(error) => return complain(&error),
+    };
+    let verdict = if report.outcome.verdict == Verdict::Holds { Exit::Holds } else { Exit::Violated };
+    let name = module.cfg.display().to_string();
+    if args.json {
+        println!("{:#}", document(&name, &report, verdict));
+    } else {
+        print(&name, &report, began.elapsed().as_secs_f32());
+    }
+    filmed.write_own(&name, &report).map_or_else(|failure| refuse(&failure), |()| verdict)
+}
+
+fn print(name: &str, report: &Report, seconds: f32) {
+    if let Some(refusal) = &report.refusal {
+        println!("{refusal}; TLC checked the model");
+    }
+    for warning in &report.warnings {
+        eprintln!("warning: {warning}");
+    }
+    let (outcome, by) = (&report.outcome, format!("({}, {seconds:.1} s)", report.engine));
+    let Verdict::Violated(violation) = &outcome.verdict else {
+        let deadlocks = if report.checks_deadlock { "no deadlock" } else { "deadlocks were not looked for" };
+        println!("{name}  holds: {outcome}; {deadlocks}  {by}");
+        return;
+    };
+    println!("{name}  VIOLATED: {violation}  {by}");
+    print!("{}", story(violation, None));
+    match report.repeats_from {
+        Some(from) if from >= violation.story.len() => println!("  and then nothing happens, for ever"),
+        Some(from) => println!("  and so on for ever, from state {from}"),
+        None if violation.property.as_deref() == Some(Violation::DEADLOCK) => {
+            println!(
+                "  deadlock: no action is enabled. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg"
+            );
+        }
+        None => {}
+    }
+}
+
+fn document(name: &str, report: &Report, exit: Exit) -> Json {
+    let violation = match &report.outcome.verdict {
+        Verdict::Holds => None,
+        Verdict::Violated(violation) => Some(violation),
+    };
+    let moment = |Moment { action, state }: &Moment| {
+        let state: Map<_, _> = state.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
+        json!({ "action": action, "state": state })
+    };
+    json!({
+        "cfg": name,
+        "engine": report.engine.name(),
+        "exit": exit as u8,
+        "holds": violation.is_none(),
+        "violated": violation.and_then(|it| it.property.as_deref()),
+        "counterexample": violation.map(|it| it.story.iter().map(moment).collect::<Vec<_>>()),
+        "repeats_from": report.repeats_from,
+        "distinct": report.outcome.distinct,
+        "depth": report.outcome.depth,
+        "checks_deadlock": report.checks_deadlock,
+        "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
+        "warnings": report.warnings,
+    })
+}

@@ -1,0 +1,265 @@
+//! Reads the verdict and the counterexample from the output that TLC has for tools (`-tool`).
+use crate::{Engine, Moment, Outcome, Report, Verdict, Violation};
+
+/// A message of TLC: code, class, text.
+struct Message<'a> {
+    code: u32,
+    class: u32,
+    text: &'a str,
+}
+
+const ERROR: u32 = 1;
+const BUG: u32 = 2;
+const WARNING: u32 = 3;
+
+const SUCCESS: u32 = 2193;
+const STATISTICS: u32 = 2199;
+const DEPTH: u32 = 2194;
+const STATE: u32 = 2217;
+const STUTTERING: u32 = 2218;
+const BACK_TO_STATE: u32 = 2122;
+const DEADLOCK: u32 = 2114;
+const ASSUMPTION_FALSE: u32 = 2104;
+const ASSERTION_FAILED: u32 = 2132;
+/// This message lists the expressions around a failed `Assert`.
+const NESTED_EXPRESSIONS: u32 = 2103;
+/// Messages that announce the counterexample. They are no verdict themselves.
+const BEHAVIOUR_FOLLOWS: [u32; 2] = [2121, 2264];
+const INVARIANT_VIOLATED: [u32; 2] = [2107, 2110];
+const PROPERTY_VIOLATED: [u32; 3] = [2108, 2112, 2116];
+
+/// Warnings after which a verdict is not one about the model as it is written, and why. TLC warns of much else: of the garbage
+/// collector, of a set of symmetry that is too small to help, and newer ones of an invariant that no variable is in (2149).
+const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
+    (2139, "the next-state relation may leave out a variable"),
+    (2140, "the next-state relation leaves out a variable"),
+    (2141, "an EXCEPT changes nothing"),
+    (2142, "an EXCEPT changes nothing"),
+    (2143, "an action changes what it calls UNCHANGED, and was left out"),
+    (2144, "an EXCEPT changes nothing"),
+    (2156, "TLC cannot do a part of it"),
+    (2166, "a state may have been taken for another one"),
+    (2257, "properties were not checked"),
+    (2279, "symmetry is not sound for its properties"),
+    (2284, "constraints are not sound for its properties"),
+    (2301, "a temporal quantifier was not looked at"),
+    (2400, "an operator is computed by Java code that was made for another one"),
+    (2402, "an operator is computed by Java code that was made for another one"),
+];
+
+/// Anything that is not plainly a verdict is an error, in TLC's words. `name` finds the name of a property that is no invariant, given
+/// what TLC says of it.
+pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
+    let messages = messages(output);
+    let mut violated: Option<Option<String>> = None;
+    let mut story = Vec::new();
+    let (mut distinct, mut depth, mut success) = (None, None, false);
+    let (mut warnings, mut repeats_from) = (Vec::new(), None);
+    for message in &messages {
+        // If an initial state is the counterexample, it is part of the message.
+        if let Some((_, state)) = message.text.split_once(" by the initial state:") {
+            story.push(moment(state));
+        }
+        match message.code {
+            code if INVARIANT_VIOLATED.contains(&code) => {
+                violated = Some(subject(message.text, "Invariant ").map(str::to_owned))
+            }
+            code if PROPERTY_VIOLATED.contains(&code) => {
+                // "Property … is violated by the initial state", "Action property … is violated", "Temporal properties were violated".
+                violated = Some(name(subject(message.text, "roperty ")))
+            }
+            DEADLOCK => violated = Some(Some(Violation::DEADLOCK.into())),
+            ASSUMPTION_FALSE => {
+                let place =
+                    message.text.trim().trim_start_matches("Assumption ").trim_end_matches(" is false.");
+                let (line, module) =
+                    (place.split(',').next().unwrap_or(place), place.rsplit(' ').next().unwrap_or(place));
+                violated = Some(Some(format!("the ASSUME in {line} of {module}")));
+            }
+            ASSERTION_FAILED => {
+                violated = Some(Some(format!(
+                    "the Assert {}",
+                    message.text.trim().lines().last().unwrap_or_default()
+                )));
+            }
+            NESTED_EXPRESSIONS if violated.is_some() => {}
+            STUTTERING => repeats_from = Some(story.len()),
+            BACK_TO_STATE => {
+                repeats_from =
+                    message.text.split(|c: char| !c.is_ascii_digit()).find_map(|it| it.parse().ok())
+            }
+            code if BEHAVIOUR_FOLLOWS.contains(&code) => {}
+            STATE => story.push(moment(message.text)),
+            SUCCESS => success = true,
+            STATISTICS => distinct = number_before(message.text, " distinct states"),
+            DEPTH => depth = number_before(message.text, "."),
+            _ if [ERROR, BUG].contains(&message.class) => {
+                return Err(format!("{} {}", message.text.trim(), complaints(output)).trim().to_owned());
+            }
+            code if message.class == WARNING => {
+                if let Some((_, why)) = SPOILS_THE_VERDICT.iter().find(|(spoils, _)| *spoils == code) {
+                    warnings.push(format!("{} ({why})", message.text.trim()));
+                }
+            }
+            _ => {}
+        }
+    }
+    let outcome = match (violated, success, distinct) {
+        (Some(property), false, _) => Outcome {
+            depth: story.len() as u64,
+            distinct: distinct.unwrap_or(story.len() as u64),
+            verdict: Verdict::Violated(Violation { property, story }),
+        },
+        (None, true, Some(distinct)) => {
+            Outcome { verdict: Verdict::Holds, distinct, depth: depth.unwrap_or(0) }
+        }
+        _ => {
+            return Err(messages
+                .last()
+                .map_or(String::new(), |last| format!("it ended with: {}", last.text.trim())));
+        }
+    };
+    Ok(Report { warnings, repeats_from, ..Report::new(Engine::Tlc, outcome) })
+}
+
+/// Returns the mistakes that the parser found. It writes them between the messages, and once for every module that
+/// extends the one with the mistake.
+fn complaints(output: &str) -> String {
+    const PROGRESS: [&str; 2] = ["Parsing file ", "Semantic processing of module "];
+    let beside = output.split("@!@!@ENDMSG ").skip(1);
+    let beside =
+        beside.flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1));
+    let mut lines: Vec<&str> = Vec::new();
+    for line in beside.map(str::trim) {
+        if !line.is_empty() && !PROGRESS.iter().any(|it| line.starts_with(it)) && !lines.contains(&line) {
+            lines.push(line);
+        }
+    }
+    lines.join(" ")
+}
+
+/// What stands between `@!@!@STARTMSG code:class @!@!@` and `@!@!@ENDMSG code @!@!@`.
+fn messages(output: &str) -> Vec<Message<'_>> {
+    let parse = |part: &'_ str| -> Option<(u32, u32)> {
+        let (code, class) = part.split_once(" @!@!@")?.0.split_once(':')?;
+        Some((code.parse().ok()?, class.parse().ok()?))
+    };
+    let parts = output.split("@!@!@STARTMSG ").skip(1);
+    let message = |part| {
+        let (code, class) = parse(part)?;
+        let text = part.split_once('\n')?.1;
+        Some(Message { code, class, text: text.split("@!@!@ENDMSG").next()? })
+    };
+    parts.filter_map(message).collect()
+}
+
+/// `3: <Action line 1, col 1 … of module M>`, then a conjunct for each variable.
+fn moment(text: &str) -> Moment {
+    let (head, conjuncts) = text.split_once('\n').unwrap_or((text, ""));
+    let action = head.split_once('<').and_then(|(_, rest)| rest.split([' ', '>']).next());
+    // The state of a spec with one variable has no `/\`.
+    let conjuncts = format!("\n/\\ {}", conjuncts.trim_start_matches("/\\ "));
+    let variable = |conjunct: &str| {
+        let (name, value) = conjunct.split_once('=')?;
+        let value = value.split_whitespace().collect::<Vec<_>>().join(" ");
+        Some((name.trim().to_owned(), value))
+    };
+    Moment {
+        action: action.filter(|name| *name != "Initial").map(str::to_owned),
+        state: conjuncts.split("\n/\\ ").skip(1).filter_map(variable).collect(),
+    }
+}
+
+/// What TLC says `is violated`, which stands after this word.
+fn subject<'a>(text: &'a str, word: &str) -> Option<&'a str> {
+    Some(text.split_once(word)?.1.split_once(" is violated")?.0.trim())
+}
+
+fn number_before(text: &str, after: &str) -> Option<u64> {
+    text.split(after).next()?.rsplit(' ').next()?.replace(',', "").parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn unknown(_: Option<&str>) -> Option<String> {
+        None
+    }
+
+    fn message(code: u32, class: u32, text: &str) -> String {
+        format!("@!@!@STARTMSG {code}:{class} @!@!@\n{text}\n@!@!@ENDMSG {code} @!@!@\n")
+    }
+
+    /// What TLC writes of a model that holds, with a warning before its verdict.
+    fn with_a_warning(code: u32, text: &str) -> String {
+        [
+            message(2262, 0, "TLC2 Version 2.20"),
+            message(code, WARNING, text),
+            message(2193, 0, "Model checking completed. No error has been found."),
+            message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue."),
+            message(2194, 0, "The depth of the complete state graph search is 3."),
+        ]
+        .concat()
+    }
+
+    #[test]
+    fn a_warning_is_kept_only_if_it_is_about_the_verdict() {
+        for (code, text) in [
+            (2149, "The invariant Bounds is a constant-level formula."),
+            (2401, "Please run the Java VM with a throughput optimized garbage collector."),
+            (2300, "The set of symmetry has one element."),
+            (9999, "Something that a TLC to come will say."),
+        ] {
+            let holds = Outcome { verdict: Verdict::Holds, distinct: 5, depth: 3 };
+            assert_eq!(
+                read(&with_a_warning(code, text), &unknown),
+                Ok(Report::new(Engine::Tlc, holds)),
+                "{text}"
+            );
+        }
+        for (code, text) in [
+            (2143, "The variable x was changed while it is specified as UNCHANGED"),
+            (2279, "Declaring symmetry during liveness checking is dangerous."),
+        ] {
+            let warnings = read(&with_a_warning(code, text), &unknown).expect("it is a verdict").warnings;
+            assert!(warnings.len() == 1 && warnings[0].starts_with(text), "{warnings:?}");
+        }
+    }
+
+    #[test]
+    fn what_is_violated_has_the_name_that_tlc_gives_it() {
+        let place = "line 122, col 23 to line 122, col 41 of module TwoPhase";
+        for (code, text, said) in [
+            (2107, "Invariant TypeOK is violated by the initial state:\nx = 1", Some("TypeOK")),
+            (2110, "Invariant Agreement is violated.", Some("Agreement")),
+            (2108, "Property Refines is violated by the initial state:\nx = 1", Some("Refines")),
+            (2112, "Action property GrowsOnly is violated.", Some("GrowsOnly")),
+            (2112, &format!("Action property {place} is violated."), Some(place)),
+            (2116, "Temporal properties were violated.", None),
+        ] {
+            let output = message(code, ERROR, text)
+                + &message(2217, 4, "1: <Initial predicate>\n/\\ x = 1")
+                + &message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue.");
+            let found =
+                read(&output, &|said| said.map(str::to_owned)).expect("it is a verdict").outcome.verdict;
+            let Verdict::Violated(violation) = found else { panic!("{text}: {found:?}") };
+            assert_eq!(violation.property.as_deref(), said, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_in_a_spec_is_told_with_its_place_and_once() {
+        let mistake = "Semantic errors:\n\nline 116, col 9 to line 116, col 11 of module Raft\n\nUnknown operator: `Foo'.\n";
+        let output = format!(
+            "@!@!@STARTMSG 2220:0 @!@!@\nStarting SANY...\n@!@!@ENDMSG 2220 @!@!@\nParsing file Raft.tla\n\
+             Semantic processing of module Raft\n{mistake}Semantic processing of module MCRaft\n{mistake}\
+             @!@!@STARTMSG 3002:1 @!@!@\nParsing or semantic analysis failed.\n@!@!@ENDMSG 3002 @!@!@\n"
+        );
+        assert_eq!(
+            read(&output, &unknown).unwrap_err(),
+            "Parsing or semantic analysis failed. Semantic errors: \
+             line 116, col 9 to line 116, col 11 of module Raft Unknown operator: `Foo'."
+        );
+    }
+}

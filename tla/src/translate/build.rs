@@ -1,0 +1,44 @@
+//! Builds expressions of the engine, and the guards that make it fail where TLC fails.
+use tla_checker::ast::{Expr, Value};
+
+use super::Refusal;
+
+pub(super) fn int(number: i64) -> Expr {
+    Expr::Lit(Value::Int(number))
+}
+
+pub(super) fn truth(truth: bool) -> Expr {
+    Expr::Lit(Value::Bool(truth))
+}
+
+pub(super) fn call1(operator: fn(Box<Expr>) -> Expr, operand: Expr) -> Expr {
+    operator(operand.into())
+}
+
+pub(super) fn call2(operator: fn(Box<Expr>, Box<Expr>) -> Expr, left: Expr, right: Expr) -> Expr {
+    operator(left.into(), right.into())
+}
+
+pub(super) fn and(conjuncts: impl IntoIterator<Item = Expr>) -> Expr {
+    conjuncts.into_iter().reduce(|all, next| call2(Expr::And, all, next)).unwrap_or(truth(true))
+}
+
+pub(super) fn if_else(condition: Expr, then: Expr, otherwise: Expr) -> Expr {
+    Expr::If(condition.into(), then.into(), otherwise.into())
+}
+
+/// Hides an expression from the engine's state generator, which would also take `1 = x'` and `f'[1] = 2` for assignments.
+pub(super) fn opaque(expr: Expr) -> Expr {
+    call1(Expr::TLCEval, expr)
+}
+
+/// Multiplied by 2^32, a number overflows the engine's 64 bits exactly if it does not fit into 32.
+pub(super) fn checked(number: Expr) -> Expr {
+    call2(Expr::Div, call2(Expr::Mul, number, int(1 << 32)), int(1 << 32))
+}
+
+/// Has the value of `then` if the condition holds, and otherwise ends the check with this refusal.
+pub(super) fn or_fail(condition: Expr, then: Expr, refusal: &Refusal) -> Expr {
+    let message = Expr::Lit(Value::Str(refusal.encoded().into()));
+    if_else(condition, then, call2(Expr::Assert, truth(false), message))
+}

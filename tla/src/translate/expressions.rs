@@ -1,0 +1,361 @@
+//! The parser of expressions, with SANY's rules of precedence and indentation.
+use std::mem;
+
+use super::{
+    Refusal,
+    syntax::{Binder, Form, Node, Parser, What},
+    tokens::Sort,
+};
+
+/// An operator has a range of precedences. Two operators whose ranges overlap need parentheses, unless both are the same associative one.
+#[derive(Clone, Copy)]
+struct Operator {
+    sign: &'static str,
+    low: u8,
+    high: u8,
+    is_associative: bool,
+}
+
+/// Each row has signs, their range, and whether they are associative.
+type Table = &'static [(&'static str, u8, u8, bool)];
+
+const PREFIX: Table = &[
+    ("~", 4, 4, false),
+    ("ENABLED UNCHANGED [] <>", 4, 15, false),
+    ("SUBSET UNION DOMAIN", 10, 13, false),
+    ("-", 12, 12, false),
+];
+
+const BUILTIN_INFIX: Table = &[
+    ("=>", 1, 1, false),
+    ("<=> ~>", 2, 2, false),
+    (r"/\ \/", 3, 3, true),
+    (r"= # \in \notin \subseteq", 5, 5, false),
+    (r"\", 8, 8, false),
+    (r"\cup \cap", 8, 8, true),
+    (r"\X", 10, 13, true),
+];
+
+/// A standard module or the user defines these.
+const DEFINABLE_INFIX: Table = &[
+    (
+        r"< > <= >= \subset \supset \supseteq \prec \preceq \succ \succeq \ll \gg \sqsubseteq \sqsupseteq",
+        5,
+        5,
+        false,
+    ),
+    ("@@", 6, 6, true),
+    (":>", 7, 7, false),
+    ("..", 9, 9, false),
+    (r"+ ++ \oplus", 10, 10, true),
+    ("%", 10, 11, false),
+    (r"- \ominus", 11, 11, true),
+    (r"* ** & \o \otimes", 13, 13, true),
+    (r"\div", 13, 13, false),
+    ("^ ^^", 14, 14, false),
+];
+
+/// The parser recurses, and so it limits how deep expressions nest.
+const DEEPEST: usize = 200;
+
+impl Parser<'_> {
+    pub(super) fn expression(&mut self) -> Result<Node, Refusal> {
+        self.operand_of(None)
+    }
+
+    /// Reads as much as belongs to the operator on the left.
+    fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, Refusal> {
+        self.depth += 1;
+        if self.depth > DEEPEST {
+            return Err(self.place().refuse(format!("an expression that nests more than {DEEPEST} deep")));
+        }
+        let mut node = self.prefixed(left)?;
+        while let Some(right) = self.operator(BUILTIN_INFIX).or_else(|| self.operator(DEFINABLE_INFIX)) {
+            match left {
+                Some(left) if left.low > right.high || left.sign == right.sign && left.is_associative => {
+                    break;
+                }
+                Some(left) if right.low <= left.high => return Err(self.conflict(left, right)),
+                _ => {}
+            }
+            let (at, is_builtin) = (self.place(), self.operator(BUILTIN_INFIX).is_some());
+            self.next += 1;
+            let mut operands = vec![node, self.operand_of(Some(right))?];
+            // `A \X B \X C` is a set of triples.
+            while right.sign == r"\X" && self.take(r"\X") {
+                operands.push(self.operand_of(Some(right))?);
+            }
+            let form = match is_builtin {
+                true => Form::Builtin(right.sign, operands),
+                false => Form::Call(vec![right.sign.into()], operands),
+            };
+            node = Node { at, form };
+        }
+        self.depth -= 1;
+        Ok(node)
+    }
+
+    fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, Refusal> {
+        let at = self.place();
+        let form = if let Some(prefix) = self.operator(PREFIX) {
+            // SANY takes `a * -b` for a conflict.
+            if let Some(left) = left.filter(|left| prefix.sign == "-" && left.high >= prefix.low) {
+                return Err(self.conflict(left, prefix));
+            }
+            self.next += 1;
+            let operand = vec![self.operand_of(Some(prefix))?];
+            match prefix.sign {
+                "-" => Form::Call(vec!["-.".into()], operand),
+                sign => Form::Builtin(sign, operand),
+            }
+        } else if let Some(bullet) = [r"/\", r"\/"].into_iter().find(|bullet| self.is(bullet)) {
+            self.bulleted(bullet)?
+        } else if let Some(form) = self.open_ended()? {
+            form
+        } else {
+            let primary = self.primary()?;
+            return self.suffixed(primary);
+        };
+        Ok(Node { at, form })
+    }
+
+    fn bulleted(&mut self, bullet: &'static str) -> Result<Form, Refusal> {
+        let column = self.ahead(0).column;
+        let (outer, mut items) = (mem::replace(&mut self.bullet, column), Vec::new());
+        while self.is_ahead(0, bullet) && self.ahead(0).column == column {
+            self.next += 1;
+            items.push(self.expression()?);
+        }
+        self.bullet = outer;
+        Ok(Form::Builtin(bullet, items))
+    }
+
+    /// Reads a construct that reaches as far to the right as it can.
+    fn open_ended(&mut self) -> Result<Option<Form>, Refusal> {
+        Ok(Some(if self.take("IF") {
+            let condition = self.expression()?;
+            Form::Builtin("IF", vec![condition, self.after("THEN")?, self.after("ELSE")?])
+        } else if self.take("CASE") {
+            let mut arms = vec![self.expression()?, self.after("->")?];
+            while arms.len().is_multiple_of(2) && self.take("[]") {
+                if !self.take("OTHER") {
+                    arms.push(self.expression()?);
+                }
+                arms.push(self.after("->")?);
+            }
+            Form::Builtin("CASE", arms)
+        } else if self.take("LET") {
+            let mut units = Vec::new();
+            while units.is_empty() || !self.is("IN") {
+                self.unit(&mut units)?;
+            }
+            let other = units
+                .iter()
+                .find(|it| it.is_local || !matches!(it.what, What::Definition(_) | What::Recursive(_)));
+            if let Some(unit) = other {
+                return Err(unit.at.refuse("a LET with something else than definitions"));
+            }
+            Form::Let(units, Box::new(self.after("IN")?))
+        } else if self.take("LAMBDA") {
+            Form::Lambda(self.list(Self::parameter)?, Box::new(self.after(":")?))
+        } else if let Some(sign) = [r"\A", r"\E", "CHOOSE"].into_iter().find(|sign| self.take(sign)) {
+            Form::Binding(sign, self.binders()?, Box::new(self.after(":")?))
+        } else {
+            return Ok(None);
+        }))
+    }
+
+    fn suffixed(&mut self, mut node: Node) -> Result<Node, Refusal> {
+        loop {
+            let at = self.place();
+            let form = if self.take("'") {
+                Form::Builtin("'", vec![node])
+            } else if self.is(".") {
+                Form::Builtin(".", vec![node, self.selector()?])
+            } else if self.is("[") {
+                Form::Builtin("apply", vec![node, self.selector()?])
+            } else {
+                return Ok(node);
+            };
+            node = Node { at, form };
+        }
+    }
+
+    /// Reads `.field`, `[key]` or `[one, other]` as the key that it stands for.
+    fn selector(&mut self) -> Result<Node, Refusal> {
+        let at = self.place();
+        if self.take(".") {
+            return Ok(Node { at, form: Form::Text(self.name()?) });
+        }
+        self.expect("[")?;
+        let mut keys = self.list(Self::expression)?;
+        self.expect("]")?;
+        Ok(if keys.len() == 1 { keys.remove(0) } else { Node { at, form: Form::Builtin("<<", keys) } })
+    }
+
+    fn primary(&mut self) -> Result<Node, Refusal> {
+        let (at, token) = (self.place(), self.peek().ok_or_else(|| self.unexpected())?);
+        if token.sort == Sort::Name {
+            let (path, mut arguments) = (self.path()?, Vec::new());
+            if self.take("(") {
+                arguments = self.list(Self::expression)?;
+                self.expect(")")?;
+            }
+            return Ok(Node { at, form: Form::Call(path, arguments) });
+        }
+        self.next += 1;
+        let form = match (token.sort, &*token.text) {
+            (Sort::Text, text) => Form::Text(text.into()),
+            (Sort::Number, digits) => {
+                let number = digits
+                    .parse::<i32>()
+                    .map_err(|_| at.refuse(format!("{digits}, which needs more than 32 bits")))?;
+                Form::Number(number.into())
+            }
+            (_, "@") => Form::Call(vec!["@".into()], Vec::new()),
+            (_, "(") => Form::Builtin("(", vec![self.before(")")?]),
+            (_, "{") => self.braces()?,
+            (_, "[") => self.brackets()?,
+            (_, "<<") => {
+                let mut items = if self.is(">>") { Vec::new() } else { self.list(Self::expression)? };
+                if items.len() == 1 && self.take(">>_") {
+                    items.push(self.subscript()?);
+                    Form::Builtin("<<A>>_v", items)
+                } else {
+                    self.expect(">>")?;
+                    Form::Builtin("<<", items)
+                }
+            }
+            (_, fairness @ ("WF_" | "SF_")) => {
+                let subscript = self.subscript()?;
+                self.expect("(")?;
+                Form::Builtin(
+                    if fairness == "WF_" { "WF_" } else { "SF_" },
+                    vec![self.before(")")?, subscript],
+                )
+            }
+            _ => {
+                self.next -= 1;
+                return Err(self.unexpected());
+            }
+        };
+        Ok(Node { at, form })
+    }
+
+    fn path(&mut self) -> Result<Vec<String>, Refusal> {
+        let mut path = vec![self.name()?];
+        while self.take("!") {
+            path.push(self.name()?);
+        }
+        Ok(path)
+    }
+
+    /// A name in a subscript takes no arguments: the parentheses of `WF_vars(Next)` hold the action.
+    fn subscript(&mut self) -> Result<Node, Refusal> {
+        if self.is("<<") || self.is("(") {
+            return self.primary();
+        }
+        Ok(Node { at: self.place(), form: Form::Call(self.path()?, Vec::new()) })
+    }
+
+    fn braces(&mut self) -> Result<Form, Refusal> {
+        if self.take("}") {
+            return Ok(Form::Builtin("{", Vec::new()));
+        }
+        if let Some(binders) = self.binders_before(":") {
+            return Ok(Form::Binding("filter", binders, Box::new(self.before("}")?)));
+        }
+        let mut items = self.list(Self::expression)?;
+        let form = match items.len() == 1 && self.take(":") {
+            true => Form::Binding("map", self.binders()?, Box::new(items.remove(0))),
+            false => Form::Builtin("{", items),
+        };
+        self.expect("}")?;
+        Ok(form)
+    }
+
+    fn brackets(&mut self) -> Result<Form, Refusal> {
+        if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
+            let fields = self.list(|parser| Ok((parser.name()?, parser.after(sign)?)))?;
+            self.expect("]")?;
+            return Ok(Form::Record(sign == ":", fields));
+        }
+        if let Some(binders) = self.binders_before("|->") {
+            return Ok(Form::Binding("function", binders, Box::new(self.before("]")?)));
+        }
+        let first = self.expression()?;
+        if self.take("]_") {
+            return Ok(Form::Builtin("[A]_v", vec![first, self.subscript()?]));
+        }
+        if self.take("->") {
+            return Ok(Form::Builtin("->", vec![first, self.before("]")?]));
+        }
+        self.expect("EXCEPT")?;
+        let updates = self.list(|parser| {
+            parser.expect("!")?;
+            let mut path = vec![parser.selector()?];
+            while !parser.is("=") {
+                path.push(parser.selector()?);
+            }
+            Ok((path, parser.after("=")?))
+        })?;
+        self.expect("]")?;
+        Ok(Form::Except(Box::new(first), updates))
+    }
+
+    /// Reads binders and this sign if they come next. Otherwise it reads nothing.
+    fn binders_before(&mut self, sign: &str) -> Option<Vec<Binder>> {
+        let before = (self.next, self.bullet, self.depth);
+        let binders =
+            self.binders().ok().filter(|all| all.iter().all(|it| it.set.is_some()) && self.take(sign));
+        if binders.is_none() {
+            (self.next, self.bullet, self.depth) = before;
+        }
+        binders
+    }
+
+    pub(super) fn binders(&mut self) -> Result<Vec<Binder>, Refusal> {
+        self.list(|parser| {
+            let is_tuple = parser.take("<<");
+            let names = parser.list(Self::name)?;
+            if is_tuple {
+                parser.expect(">>")?;
+            }
+            let set = if parser.take(r"\in") { Some(parser.expression()?) } else { None };
+            Ok(Binder { names, is_tuple, set })
+        })
+    }
+
+    pub(super) fn definable_operator(&mut self) -> Option<&'static str> {
+        let operator = self.operator(DEFINABLE_INFIX)?;
+        self.next += 1;
+        Some(operator.sign)
+    }
+
+    fn operator(&self, table: Table) -> Option<Operator> {
+        let token = self.peek().filter(|token| token.sort == Sort::Sign)?;
+        table.iter().find_map(|&(signs, low, high, is_associative)| {
+            Some(Operator {
+                sign: signs.split(' ').find(|sign| *sign == token.text)?,
+                low,
+                high,
+                is_associative,
+            })
+        })
+    }
+
+    fn after(&mut self, sign: &str) -> Result<Node, Refusal> {
+        self.expect(sign)?;
+        self.expression()
+    }
+
+    fn before(&mut self, sign: &str) -> Result<Node, Refusal> {
+        let node = self.expression()?;
+        self.expect(sign)?;
+        Ok(node)
+    }
+
+    fn conflict(&self, left: Operator, right: Operator) -> Refusal {
+        self.place().refuse(format!("`{}` and `{}` without parentheses", left.sign, right.sign))
+    }
+}

@@ -1,0 +1,117 @@
+//! Type inference by unification, which shows that a model never compares values of different kinds.
+//!
+//! TLC stops with an error at `1 = "one"` or `{1, {2}}`, and the engine would go on. A model value may be compared with anything, so
+//! its kind stays unknown. The inference is cautious: it also refuses some models in which TLC never gets to such a comparison.
+use std::{collections::BTreeMap, mem};
+
+use tla_checker::ast::Value;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Kind(usize);
+
+impl Kind {
+    pub(super) const BOOLEAN: Kind = Kind(0);
+    pub(super) const NUMBER: Kind = Kind(1);
+    pub(super) const TEXT: Kind = Kind(2);
+}
+
+#[derive(Clone)]
+enum Shape {
+    Unknown,
+    Same(Kind),
+    Scalar(&'static str),
+    Set(Kind),
+    /// The fields of a record or tuple may differ in kind, until a key that is no literal selects `any` of them.
+    Function {
+        key: Kind,
+        any: Option<Kind>,
+        fields: BTreeMap<Value, Kind>,
+    },
+}
+
+impl Shape {
+    fn name(&self) -> &'static str {
+        match self {
+            Shape::Scalar(name) => name,
+            Shape::Set(_) => "a set",
+            _ => "a function, record or sequence",
+        }
+    }
+}
+
+pub(super) struct Kinds(Vec<Shape>);
+
+impl Kinds {
+    pub(super) fn new() -> Kinds {
+        Kinds(["a Boolean", "a number", "a string"].map(Shape::Scalar).into())
+    }
+
+    pub(super) fn unknown(&mut self) -> Kind {
+        self.add(Shape::Unknown)
+    }
+
+    pub(super) fn set(&mut self, element: Kind) -> Kind {
+        self.add(Shape::Set(element))
+    }
+
+    pub(super) fn function(&mut self, key: Kind, value: Kind) -> Kind {
+        self.add(Shape::Function { key, any: Some(value), fields: BTreeMap::new() })
+    }
+
+    pub(super) fn fields(&mut self, key: Kind, fields: impl IntoIterator<Item = (Value, Kind)>) -> Kind {
+        self.add(Shape::Function { key, any: None, fields: fields.into_iter().collect() })
+    }
+
+    pub(super) fn tuple(&mut self, items: &[Kind]) -> Kind {
+        // `<<>>` is also the empty function of any domain.
+        let key = if items.is_empty() { self.unknown() } else { Kind::NUMBER };
+        self.fields(key, (1..).map(Value::Int).zip(items.iter().copied()))
+    }
+
+    /// Makes two kinds one. The error has the names of two parts that differ.
+    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), [&'static str; 2]> {
+        let mut pairs = vec![(one, other)];
+        while let Some((one, other)) = pairs.pop() {
+            let (one, other) = (self.root(one), self.root(other));
+            match (&self.0[one.0], &self.0[other.0]) {
+                _ if one == other => continue,
+                (Shape::Unknown, _) => {}
+                (_, Shape::Unknown) => {
+                    self.0[other.0] = Shape::Same(one);
+                    continue;
+                }
+                (Shape::Set(a), Shape::Set(b)) => pairs.push((*a, *b)),
+                (Shape::Function { .. }, Shape::Function { .. }) => {}
+                (a, b) => return Err([a.name(), b.name()]),
+            }
+            let merged = mem::replace(&mut self.0[one.0], Shape::Same(other));
+            if let (
+                Shape::Function { key: its_key, any: its_any, fields: its_fields },
+                Shape::Function { key, any, fields },
+            ) = (merged, &mut self.0[other.0])
+            {
+                pairs.push((its_key, *key));
+                pairs.extend(its_any.map(|its| (its, *any.get_or_insert(its))));
+                pairs.extend(
+                    its_fields.into_iter().map(|(name, its)| (its, *fields.entry(name).or_insert(its))),
+                );
+                if let Some(any) = *any {
+                    pairs.extend(mem::take(fields).into_values().map(|field| (field, any)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn root(&self, mut kind: Kind) -> Kind {
+        while let Shape::Same(other) = self.0[kind.0] {
+            kind = other;
+        }
+        kind
+    }
+
+    fn add(&mut self, shape: Shape) -> Kind {
+        self.0.push(shape);
+        Kind(self.0.len() - 1)
+    }
+}

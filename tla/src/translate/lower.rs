@@ -1,0 +1,430 @@
+//! Turns names and calls into expressions of the engine.
+//!
+//! The engine scopes names dynamically and evaluates arguments eagerly. So each call is replaced by the body of its definition, each
+//! bound name gets a unique number, and primes are pushed down to the variables. Only recursive definitions remain calls.
+use std::{collections::BTreeMap, iter, mem, sync::Arc};
+
+use tla_checker::{
+    ast::{Expr, Value},
+    intern::intern,
+};
+
+use super::{
+    Place, Purpose, Refusal,
+    build::{and, call1, call2, checked, int, opaque, or_fail},
+    config::Replacement,
+    kinds::{Kind, Kinds},
+    scope::{Meaning, Names, Scope},
+    syntax::{Definition, Form, Node, Parameter, Unit, What},
+};
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Level {
+    Constant,
+    State,
+    Action,
+    Temporal,
+}
+
+/// TLC generates states from the conjuncts and disjuncts of `Init` and `Next`, and evaluates everything else to a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    Value,
+    Init,
+    Next,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Context {
+    pub(super) scope: Scope,
+    pub(super) is_primed: bool,
+    pub(super) role: Role,
+}
+
+impl Context {
+    pub(super) fn with(self, role: Role) -> Context {
+        Context { role, ..self }
+    }
+
+    pub(super) fn within(self, scope: Scope) -> Context {
+        Context { scope, ..self }
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Term {
+    pub(super) expr: Expr,
+    pub(super) kind: Kind,
+    pub(super) level: Level,
+}
+
+pub(super) type Lowered = Result<(Expr, Kind), Refusal>;
+
+/// A recursive definition whose body is being translated.
+struct Recursion {
+    entry: usize,
+    is_primed: bool,
+    name: Arc<str>,
+    depth: Arc<str>,
+    parameters: Vec<Kind>,
+    result: Kind,
+}
+
+/// Inlining stops at so many nodes, and at such a depth.
+const LARGEST: usize = 400_000;
+const DEEPEST: usize = 1_000;
+
+/// The engine's stack would grow until the memory is full, so recursion stops at this depth.
+const MOST_CALLS: i64 = 200;
+
+pub(super) struct Lowering<'a> {
+    pub(super) names: Names<'a>,
+    pub(super) kinds: Kinds,
+    pub(super) purpose: Purpose<'a>,
+    /// The place of the node that is being translated, and the highest level among its parts so far.
+    pub(super) at: &'a Place,
+    pub(super) level: Level,
+    /// The place of the definition that each label names.
+    pub(super) actions: BTreeMap<Arc<str>, Place>,
+    root: Scope,
+    replacements: Vec<(usize, &'a Replacement)>,
+    variables: BTreeMap<&'a str, Kind>,
+    recursions: Vec<Recursion>,
+    size: usize,
+    depth: usize,
+}
+
+impl<'a> Lowering<'a> {
+    pub(super) fn new(
+        names: Names<'a>,
+        root: Scope,
+        replacements: Vec<(usize, &'a Replacement)>,
+        purpose: Purpose<'a>,
+        at: &'a Place,
+    ) -> Self {
+        let (kinds, level) = (Kinds::new(), Level::Constant);
+        let (actions, variables, recursions, size, depth) = Default::default();
+        Lowering {
+            names,
+            kinds,
+            purpose,
+            at,
+            level,
+            actions,
+            root,
+            replacements,
+            variables,
+            recursions,
+            size,
+            depth,
+        }
+    }
+
+    pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, Refusal> {
+        (self.size, self.depth) = (self.size + 1, self.depth + 1);
+        if self.size > LARGEST || self.depth > DEEPEST {
+            return Err(node.at.refuse("definitions that grow this large when they are expanded"));
+        }
+        let outer = (mem::replace(&mut self.level, Level::Constant), mem::replace(&mut self.at, &node.at));
+        let (expr, kind) = match &node.form {
+            Form::Number(number) => (int(*number), Kind::NUMBER),
+            Form::Text(text) => (Expr::Lit(Value::Str(intern(text))), Kind::TEXT),
+            Form::Call(path, arguments) => {
+                let entry = self.names.resolve(&node.at, cx.scope, path)?;
+                let mut argument = |node| self.names.entry(Meaning::Argument(node, cx.scope), Vec::new());
+                let arguments: Vec<_> = arguments.iter().map(&mut argument).collect();
+                self.call(entry, &arguments, cx)?
+            }
+            Form::Builtin(sign, operands) => self.builtin(sign, operands, cx)?,
+            Form::Record(is_set, fields) => self.record(*is_set, fields, cx)?,
+            Form::Binding(sign, binders, body) => self.binding(sign, binders, body, cx)?,
+            Form::Let(units, body) => self.local(units, body, cx)?,
+            Form::Except(function, updates) => self.except(function, updates, cx)?,
+            Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
+        };
+        let level = self.level;
+        (self.level, self.at, self.depth) = (level.max(outer.0), outer.1, self.depth - 1);
+        Ok(Term { expr, kind, level })
+    }
+
+    /// Translates a node that is evaluated to a value of this kind.
+    pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, Refusal> {
+        let term = self.lower(node, cx.with(Role::Value))?;
+        self.unify(term.kind, kind)?;
+        Ok(term.expr)
+    }
+
+    /// Translates the use of a name. The arguments are entries, too.
+    pub(super) fn call(&mut self, entry: usize, arguments: &[usize], cx: Context) -> Lowered {
+        if let Some(replacement) = self.replacement(entry)? {
+            return match replacement {
+                Replacement::Value(value) => Ok((Expr::Lit(value.clone()), self.kind_of(value)?)),
+                Replacement::Definition(name) => {
+                    self.call(self.names.find(self.at, self.root, name)?, arguments, cx)
+                }
+            };
+        }
+        match self.names.entries[entry].meaning.clone() {
+            Meaning::Variable(name) => {
+                let kind = *self.variables.entry(name).or_insert_with(|| self.kinds.unknown());
+                self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });
+                Ok((if cx.is_primed { Expr::Prime(intern(name)) } else { Expr::Var(intern(name)) }, kind))
+            }
+            // The caller of a trace spec gives the values of those constants that the cfg leaves open.
+            Meaning::Constant(name) => Ok((Expr::Var(intern(name)), self.kinds.unknown())),
+            Meaning::Standard(name) => self.standard(name, arguments, cx),
+            Meaning::Bound(_, Some(is_primed)) if is_primed != cx.is_primed => {
+                Err(self.at.refuse("a prime on `@`, or on a name that a recursive definition binds"))
+            }
+            Meaning::Bound(term, _) => {
+                self.level = self.level.max(term.level);
+                Ok((term.expr, term.kind))
+            }
+            Meaning::Argument(node, scope) => match &node.form {
+                Form::Lambda(parameters, body) => self.inline(parameters, arguments, body, cx.within(scope)),
+                Form::Call(path, _) if !arguments.is_empty() => {
+                    self.call(self.names.resolve(&node.at, scope, path)?, arguments, cx)
+                }
+                _ => self.inline(&[], &[], node, cx.within(scope)),
+            },
+            Meaning::Defined { definition, scope, is_recursive: false } => {
+                let (expr, kind) =
+                    self.inline(&definition.parameters, arguments, &definition.body, cx.within(scope))?;
+                if cx.role != Role::Next || self.level != Level::Action {
+                    return Ok((expr, kind));
+                }
+                let name = intern(&definition.name);
+                self.actions.insert(name.clone(), definition.body.at.clone());
+                Ok((labelled(expr, &name), kind))
+            }
+            Meaning::Defined { definition, scope, .. } => match &definition.body.form {
+                Form::Binding(_, binders, _) if definition.is_recursive_function => {
+                    let (name, domain, key, _) = self.as_one_binder(binders, cx.within(scope))?;
+                    let (body, value) = self.recurse(entry, vec![(Expr::Var(name.clone()), key)], cx)?;
+                    Ok((Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value)))
+                }
+                _ => {
+                    let values = arguments.iter().map(|it| self.call(*it, &[], cx.with(Role::Value)));
+                    let values = values.collect::<Result<_, _>>()?;
+                    self.recurse(entry, values, cx)
+                }
+            },
+            Meaning::Announced | Meaning::Formal | Meaning::Instance(_) => {
+                Err(self.at.refuse("a name without a value"))
+            }
+        }
+    }
+
+    fn inline(
+        &mut self,
+        parameters: &'a [Parameter],
+        arguments: &[usize],
+        body: &'a Node,
+        cx: Context,
+    ) -> Lowered {
+        let bind = |scope, (parameter, argument): (&'a Parameter, &usize)| {
+            self.names.link(scope, &parameter.name, *argument)
+        };
+        let scope = iter::zip(parameters, arguments).fold(cx.scope, bind);
+        self.lower(body, cx.within(scope)).map(|term| (term.expr, term.kind))
+    }
+
+    /// What the cfg puts in the place of this entry.
+    fn replacement(&self, entry: usize) -> Result<Option<&'a Replacement>, Refusal> {
+        let it = &self.names.entries[entry];
+        let is_same = |other: usize| match (&it.meaning, &self.names.entries[other].meaning) {
+            (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
+            (Meaning::Defined { definition: one, .. }, Meaning::Defined { definition: other, .. }) => {
+                std::ptr::eq(*one, *other)
+            }
+            _ => entry == other,
+        };
+        match self.replacements.iter().find(|(other, _)| is_same(*other)) {
+            Some(_) if it.is_instantiated => {
+                Err(self.at.refuse("a definition that the cfg replaces, within an INSTANCE"))
+            }
+            found => Ok(found.map(|(_, replacement)| *replacement)),
+        }
+    }
+
+    /// The entry of the recursive function that this node names, if it names one.
+    pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
+        let Form::Call(path, _) = &node.form else { return None };
+        let entry = self.names.resolve(&node.at, scope, path).ok()?;
+        match self.names.entries[entry].meaning {
+            Meaning::Defined { definition: Definition { is_recursive_function: true, .. }, .. } => {
+                matches!(self.replacement(entry), Ok(None)).then_some(entry)
+            }
+            Meaning::Argument(node, scope) => self.recursive_function(node, scope),
+            _ => None,
+        }
+    }
+
+    /// Calls a recursive operator, or applies a recursive function. The outermost call defines it, with the depth as a first parameter.
+    pub(super) fn recurse(&mut self, entry: usize, values: Vec<(Expr, Kind)>, cx: Context) -> Lowered {
+        let (mut values, kinds): (Vec<_>, Vec<_>) = values.into_iter().unzip();
+        if let Some(outer) =
+            self.recursions.iter().find(|it| it.entry == entry && it.is_primed == cx.is_primed)
+        {
+            values.insert(0, call2(Expr::Add, Expr::Var(outer.depth.clone()), int(1)));
+            let (call, result) = (Expr::FnCall(outer.name.clone(), values), outer.result);
+            iter::zip(outer.parameters.clone(), kinds).try_for_each(|(one, other)| self.unify(one, other))?;
+            return Ok((call, result));
+        }
+        let Meaning::Defined { definition, scope, .. } = self.names.entries[entry].meaning else {
+            return Err(self.at.refuse("a name without a value"));
+        };
+        let (name, depth, result) = (self.fresh(&definition.name), self.fresh("depth"), self.kinds.unknown());
+        let (is_primed, parameters) = (cx.is_primed, kinds.clone());
+        self.recursions.push(Recursion {
+            entry,
+            is_primed,
+            name: name.clone(),
+            depth: depth.clone(),
+            parameters,
+            result,
+        });
+        let (mut cx, mut formals) = (cx.within(scope), vec![Expr::Var(depth.clone())]);
+        let body = match &definition.body.form {
+            Form::Binding(_, binders, body) if definition.is_recursive_function => {
+                let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
+                self.unify(key, kinds[0])?;
+                formals.push(Expr::Var(name.clone()));
+                let (is_key, body) =
+                    (self.member(&Expr::Var(name), domain), self.value(body, result, cx.within(scope))?);
+                or_fail(
+                    is_key,
+                    body,
+                    &self.at.refuse(format!("{} of a key outside its domain", definition.name)),
+                )
+            }
+            _ => {
+                for (parameter, kind) in iter::zip(&definition.parameters, kinds) {
+                    let term =
+                        Term { expr: Expr::Var(self.fresh(&parameter.name)), kind, level: Level::Constant };
+                    formals.push(term.expr.clone());
+                    cx.scope =
+                        self.names.bind(cx.scope, &parameter.name, Meaning::Bound(term, Some(is_primed)));
+                }
+                self.value(&definition.body, result, cx)?
+            }
+        };
+        self.recursions.pop();
+        let too_deep = definition.body.at.refuse(format!("a recursion more than {MOST_CALLS} deep"));
+        let body = or_fail(call2(Expr::Le, Expr::Var(depth), int(MOST_CALLS)), body, &too_deep);
+        // This is the engine's form of a local operator with parameters.
+        let operator = Expr::Let("_params".into(), Expr::TupleLit(formals).into(), body.into());
+        values.insert(0, int(0));
+        Ok((opaque(Expr::Let(name.clone(), operator.into(), Expr::FnCall(name, values).into())), result))
+    }
+
+    /// Translates a `LET`. Within a recursion, to compute a definition at each use could take exponential time. There it becomes a
+    /// function of one key, which the engine computes at its first use and then remembers.
+    fn local(&mut self, units: &'a [Unit], body: &'a Node, mut cx: Context) -> Lowered {
+        let mut remembered = Vec::new();
+        for unit in units {
+            cx.scope = match &unit.what {
+                What::Definition(it)
+                    if !self.recursions.is_empty()
+                        && cx.role == Role::Value
+                        && it.parameters.is_empty()
+                        && !it.is_recursive_function
+                        && self.names.lookup(cx.scope, &it.name).is_none() =>
+                {
+                    let (name, term) = (self.fresh(&it.name), self.lower(&it.body, cx)?);
+                    let function =
+                        Expr::FnDef(self.fresh("key"), Expr::SetEnum(vec![int(0)]).into(), term.expr.into());
+                    let expr = call2(Expr::FnApp, Expr::Var(name.clone()), int(0));
+                    remembered.push((name, function));
+                    self.names.bind(
+                        cx.scope,
+                        &it.name,
+                        Meaning::Bound(Term { expr, ..term }, Some(cx.is_primed)),
+                    )
+                }
+                _ => self.names.define(unit, cx.scope)?,
+            };
+        }
+        let Term { expr, kind, .. } = self.lower(body, cx)?;
+        Ok((
+            remembered
+                .into_iter()
+                .rfold(expr, |body, (name, value)| Expr::Let(name, value.into(), body.into())),
+            kind,
+        ))
+    }
+
+    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value.
+    pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+        fn equal(after: Expr, before: Expr) -> Expr {
+            match (after, before) {
+                (Expr::TupleLit(after), Expr::TupleLit(before)) => {
+                    and(iter::zip(after, before).map(|(a, b)| equal(a, b)))
+                }
+                (after @ Expr::Prime(_), before) => call2(Expr::Eq, after, before),
+                (after, before) => opaque(call2(Expr::Eq, after, before)),
+            }
+        }
+        let (after, kind) = self.primed(node, cx)?;
+        Ok(equal(after, self.value(node, kind, cx)?))
+    }
+
+    pub(super) fn primed(&mut self, node: &'a Node, cx: Context) -> Lowered {
+        if cx.is_primed {
+            return Err(self.at.refuse("a prime on a primed expression"));
+        }
+        let kind = self.kinds.unknown();
+        Ok((self.value(node, kind, Context { is_primed: true, ..cx })?, kind))
+    }
+
+    /// Makes arithmetic fail where it leaves TLC's 32 bits. The numbers in a trace may have 64.
+    pub(super) fn in_range(&self, number: Expr) -> Expr {
+        match number {
+            Expr::Neg(operand) if matches!(*operand, Expr::Lit(_)) => call1(Expr::Neg, *operand),
+            _ if self.purpose.is_model() => checked(number),
+            _ => number,
+        }
+    }
+
+    fn kind_of(&mut self, value: &Value) -> Result<Kind, Refusal> {
+        Ok(match value {
+            Value::Bool(_) => Kind::BOOLEAN,
+            Value::Int(_) => Kind::NUMBER,
+            Value::Str(_) => Kind::TEXT,
+            Value::Set(elements) => {
+                let all = self.kinds.unknown();
+                for element in elements.iter() {
+                    let kind = self.kind_of(element)?;
+                    self.unify(kind, all)?;
+                }
+                self.kinds.set(all)
+            }
+            _ => self.kinds.unknown(),
+        })
+    }
+
+    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), Refusal> {
+        match self.kinds.unify(one, other) {
+            Err([one, other]) if self.purpose.is_model() => Err(self
+                .at
+                .refuse(format!("{one} and {other} in one place, which TLC may refuse to compare"))),
+            _ => Ok(()),
+        }
+    }
+
+    /// A name that no other binder has. No name of TLA+ contains `$`.
+    pub(super) fn fresh(&mut self, name: &str) -> Arc<str> {
+        self.size += 1;
+        format!("{name}${}", self.size).into()
+    }
+}
+
+/// Names the alternatives of an action as TLC does: each after the innermost definition that contains all of it.
+fn labelled(action: Expr, name: &Arc<str>) -> Expr {
+    match action {
+        Expr::Or(one, other) => call2(Expr::Or, labelled(*one, name), labelled(*other, name)),
+        Expr::Exists(bound, set, body) => Expr::Exists(bound, set, labelled(*body, name).into()),
+        Expr::LabeledAction(..) => action,
+        _ => Expr::LabeledAction(name.clone(), action.into()),
+    }
+}

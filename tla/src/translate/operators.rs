@@ -1,0 +1,326 @@
+//! The operators that the engine is trusted with. Any other one is refused.
+use tla_checker::ast::{Expr, IntDomain, Value};
+
+use super::{
+    Refusal,
+    build::{and, call1, call2, if_else, int, opaque, or_fail, truth},
+    kinds::Kind,
+    lower::{Context, Level, Lowered, Lowering, Role, Term},
+    scope::Meaning,
+    syntax::{Form, Node},
+};
+
+type Binary = fn(Box<Expr>, Box<Expr>) -> Expr;
+
+impl<'a> Lowering<'a> {
+    /// Translates a formula that keeps the role of the formula around it.
+    pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+        let term = self.lower(node, cx)?;
+        self.unify(term.kind, Kind::BOOLEAN)?;
+        Ok(term.expr)
+    }
+
+    /// In an action, TLC tries every disjunct, also of a guard that is already true. An error in any of them ends its run.
+    pub(super) fn tries_all(&self, cx: Context) -> bool {
+        cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model()
+    }
+
+    pub(super) fn builtin(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Lowered {
+        match (sign, operands) {
+            ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.kind)),
+            ("'", [inner]) => self.primed(inner, cx),
+            ("IF", [condition, then, otherwise]) => {
+                let condition = self.value(condition, Kind::BOOLEAN, cx)?;
+                let (then, otherwise) = (self.lower(then, cx)?, self.lower(otherwise, cx)?);
+                self.unify(then.kind, otherwise.kind)?;
+                Ok((if_else(condition, then.expr, otherwise.expr), then.kind))
+            }
+            ("CASE", _) => {
+                let (kind, mut arms) = (self.kinds.unknown(), Vec::new());
+                for arm in operands.chunks(2) {
+                    let guard = if let [guard, _] = arm {
+                        self.value(guard, Kind::BOOLEAN, cx)?
+                    } else {
+                        truth(true)
+                    };
+                    let term = self.lower(&arm[arm.len() - 1], cx)?;
+                    self.unify(term.kind, kind)?;
+                    arms.push((guard, term.expr));
+                }
+                arms.push((
+                    truth(true),
+                    or_fail(truth(false), truth(false), &self.at.refuse("a CASE with no true arm")),
+                ));
+                Ok((Expr::Case(arms), kind))
+            }
+            ("{", _) => {
+                let kind = self.kinds.unknown();
+                let items = operands.iter().map(|it| self.value(it, kind, cx)).collect::<Result<_, _>>()?;
+                Ok((Expr::SetEnum(items), self.kinds.set(kind)))
+            }
+            ("<<", _) => {
+                let (items, kinds): (_, Vec<_>) =
+                    operands.iter().map(|it| self.any(it, cx)).collect::<Result<_, _>>()?;
+                Ok((Expr::TupleLit(items), self.kinds.tuple(&kinds)))
+            }
+            (r"\X", _) => {
+                let (sets, kinds): (_, Vec<_>) =
+                    operands.iter().map(|it| self.set(it, cx)).collect::<Result<_, _>>()?;
+                let tuple = self.kinds.tuple(&kinds);
+                Ok((self.sized(Expr::Cartesian(sets)), self.kinds.set(tuple)))
+            }
+            ("->", [keys, values]) => {
+                let ((keys, key), (values, value)) = (self.set(keys, cx)?, self.set(values, cx)?);
+                let function = self.kinds.function(key, value);
+                Ok((self.sized(call2(Expr::FunctionSet, keys, values)), self.kinds.set(function)))
+            }
+            (r"\cup" | r"\cap" | r"\", [one, other]) => {
+                let operator: Binary = match sign {
+                    r"\cup" => Expr::Union,
+                    r"\cap" => Expr::Intersect,
+                    _ => Expr::SetMinus,
+                };
+                let (one, element) = self.set(one, cx)?;
+                let kind = self.kinds.set(element);
+                Ok((call2(operator, one, self.value(other, kind, cx)?), kind))
+            }
+            ("SUBSET", [base]) => {
+                let (base, element) = self.set(base, cx)?;
+                let subset = self.kinds.set(element);
+                Ok((self.sized(call1(Expr::Powerset, base)), self.kinds.set(subset)))
+            }
+            ("UNION", [sets]) => {
+                let ((sets, set), element) = (self.set(sets, cx)?, self.kinds.unknown());
+                let kind = self.kinds.set(element);
+                self.unify(set, kind)?;
+                Ok((call1(Expr::BigUnion, sets), kind))
+            }
+            ("DOMAIN", [function]) => {
+                let key = self.kinds.unknown();
+                let kind = self.kinds.fields(key, []);
+                Ok((call1(Expr::Domain, self.value(function, kind, cx)?), self.kinds.set(key)))
+            }
+            ("apply" | ".", [function, key]) => {
+                if let Some(entry) = self.recursive_function(function, cx.scope) {
+                    let key = self.any(key, cx)?;
+                    return self.recurse(entry, vec![key], cx);
+                }
+                let (function, kind) = self.any(function, cx)?;
+                Ok(match self.key(kind, key, cx)? {
+                    (Expr::Lit(Value::Str(field)), kind) if sign == "." => {
+                        (Expr::RecordAccess(function.into(), field), kind)
+                    }
+                    (key, kind) => (call2(Expr::FnApp, function, key), kind),
+                })
+            }
+            _ => Ok((self.logic(sign, operands, cx)?, Kind::BOOLEAN)),
+        }
+    }
+
+    fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Refusal> {
+        Ok(match (sign, operands) {
+            (r"/\" | r"\/", _) => {
+                let items: Vec<_> =
+                    operands.iter().map(|it| self.formula(it, cx)).collect::<Result<_, _>>()?;
+                match sign {
+                    r"/\" => and(items),
+                    _ if self.tries_all(cx) => call2(Expr::In, truth(true), Expr::SetEnum(items)),
+                    _ => items
+                        .into_iter()
+                        .reduce(|all, next| call2(Expr::Or, all, next))
+                        .unwrap_or(truth(false)),
+                }
+            }
+            ("~", [inner]) => call1(Expr::Not, self.value(inner, Kind::BOOLEAN, cx)?),
+            ("=>", [when, then]) => {
+                let (when, then) = (self.value(when, Kind::BOOLEAN, cx)?, self.formula(then, cx)?);
+                if cx.role == Role::Value {
+                    call2(Expr::Implies, when, then)
+                } else {
+                    if_else(when, then, truth(true))
+                }
+            }
+            ("<=>", [one, other]) => {
+                call2(Expr::Equiv, self.value(one, Kind::BOOLEAN, cx)?, self.value(other, Kind::BOOLEAN, cx)?)
+            }
+            ("=" | "#" | r"\in" | r"\notin", [left, right]) => {
+                let (left, kind) = self.any(left, cx)?;
+                let kind = if sign.starts_with('\\') { self.kinds.set(kind) } else { kind };
+                let right = self.value(right, kind, cx)?;
+                let assigns = match &left {
+                    Expr::Prime(_) => cx.role == Role::Next,
+                    Expr::Var(name) => cx.role == Role::Init && self.names.variables.contains(&&**name),
+                    _ => false,
+                };
+                let test = match sign {
+                    "=" if assigns => return Ok(call2(Expr::Eq, left, opaque(right))),
+                    r"\in" if assigns => return Ok(call2(Expr::In, left, right)),
+                    "=" => call2(Expr::Eq, left, right),
+                    "#" => call2(Expr::Neq, left, right),
+                    r"\in" => self.membership(left, right),
+                    _ => call1(Expr::Not, self.membership(left, right)),
+                };
+                if cx.role == Role::Init || self.level == Level::Action { opaque(test) } else { test }
+            }
+            (r"\subseteq", [part, whole]) => {
+                let (part, element) = self.set(part, cx)?;
+                let kind = self.kinds.set(element);
+                let whole = self.value(whole, kind, cx)?;
+                opaque(self.subset(part, whole))
+            }
+            ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
+            ("[A]_v", [action, subscript]) => {
+                call2(Expr::Or, self.formula(action, cx)?, self.unchanged(subscript, cx)?)
+            }
+            ("<<A>>_v", [action, subscript]) => {
+                and([self.formula(action, cx)?, call1(Expr::Not, self.unchanged(subscript, cx)?)])
+            }
+            ("ENABLED", [action]) if !cx.is_primed => {
+                let action = self.formula(action, cx.with(Role::Next))?;
+                self.level = Level::State;
+                call1(Expr::EnabledOp, action)
+            }
+            _ => {
+                let formula = self.temporal(sign, operands, cx)?;
+                self.level = Level::Temporal;
+                formula
+            }
+        })
+    }
+
+    fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Refusal> {
+        let mut step = |make: Binary, action, subscript, role| {
+            Ok::<_, Refusal>(call2(make, self.formula(action, cx.with(role))?, self.any(subscript, cx)?.0))
+        };
+        let inner = operands.first().and_then(|it| match &it.form {
+            Form::Builtin(sign, operands) => Some((*sign, &operands[..])),
+            _ => None,
+        });
+        match (sign, operands, inner) {
+            ("WF_", [action, subscript], _) => {
+                step(|a, v| Expr::WeakFairness(v, a), action, subscript, Role::Next)
+            }
+            ("SF_", [action, subscript], _) => {
+                step(|a, v| Expr::StrongFairness(v, a), action, subscript, Role::Next)
+            }
+            // Only a SPECIFICATION has the role `Init`, and its `[][A]_v` is the next-state relation.
+            ("[]", _, Some(("[A]_v", [action, subscript]))) => step(
+                Expr::BoxAction,
+                action,
+                subscript,
+                if cx.role == Role::Init { Role::Next } else { Role::Value },
+            ),
+            ("<>", _, Some(("<<A>>_v", [action, subscript]))) => {
+                Ok(call1(Expr::Eventually, step(Expr::DiamondAction, action, subscript, Role::Value)?))
+            }
+            ("[]", [inner], _) => Ok(call1(Expr::Always, self.no_action(inner, cx)?)),
+            ("<>", [inner], _) => Ok(call1(Expr::Eventually, self.no_action(inner, cx)?)),
+            ("~>", [one, other], _) => {
+                Ok(call2(Expr::LeadsTo, self.no_action(one, cx)?, self.no_action(other, cx)?))
+            }
+            _ => Err(self.at.refuse(format!("`{sign}` in this place"))),
+        }
+    }
+
+    fn no_action(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+        let term = self.lower(node, cx.with(Role::Value))?;
+        if term.level == Level::Action {
+            Err(self.at.refuse("an action under a temporal operator"))
+        } else {
+            Ok(term.expr)
+        }
+    }
+
+    /// Translates an operator of a standard module.
+    pub(super) fn standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
+        let (cx, number, item, key) =
+            (cx.with(Role::Value), Kind::NUMBER, self.kinds.unknown(), self.kinds.unknown());
+        let (sequence, set, function) =
+            (self.kinds.function(number, item), self.kinds.set(item), self.kinds.function(key, item));
+        let (parameters, result): (&[Kind], Kind) = match name {
+            "TRUE" | "FALSE" => return Ok((truth(name == "TRUE"), Kind::BOOLEAN)),
+            "BOOLEAN" => {
+                return Ok((Expr::SetEnum(vec![truth(false), truth(true)]), self.kinds.set(Kind::BOOLEAN)));
+            }
+            "Nat" | "Int" => (&[], self.kinds.set(number)),
+            "STRING" => (&[], self.kinds.set(Kind::TEXT)),
+            "-." => (&[number], number),
+            "+" | "-" | "*" | "^" | "%" | r"\div" => (&[number, number], number),
+            "<" | ">" | "<=" | ">=" => (&[number, number], Kind::BOOLEAN),
+            ".." => (&[number, number], self.kinds.set(number)),
+            "Seq" => (&[set], self.kinds.set(sequence)),
+            // A tuple whose items differ in kind has a length, too.
+            "Len" => (&[self.kinds.fields(number, [])], number),
+            "Head" => (&[sequence], item),
+            "Tail" | "SelectSeq" => (&[sequence], sequence),
+            "Append" => (&[sequence, item], sequence),
+            r"\o" => (&[sequence, sequence], sequence),
+            "SubSeq" => (&[sequence, number, number], sequence),
+            "Cardinality" => (&[set], number),
+            "IsFiniteSet" => (&[set], Kind::BOOLEAN),
+            ":>" => (&[key, item], function),
+            "@@" => (&[function, function], function),
+            "Assert" => (&[Kind::BOOLEAN], Kind::BOOLEAN),
+            _ => return Err(self.at.refuse(format!("the operator {name}"))),
+        };
+        let mut values = Vec::new();
+        for (argument, parameter) in arguments.iter().zip(parameters) {
+            let (value, kind) = self.call(*argument, &[], cx)?;
+            self.unify(kind, *parameter)?;
+            values.push(value);
+        }
+        if name == "SelectSeq" {
+            let bound = self.fresh("item");
+            let term = Term { expr: Expr::Var(bound.clone()), kind: item, level: Level::Constant };
+            let item = self.names.entry(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
+            values.push(Expr::Lambda(vec![bound], self.call(arguments[1], &[item], cx)?.0.into()));
+        }
+        Ok((self.applied(name, values), result))
+    }
+
+    fn applied(&self, name: &str, values: Vec<Expr>) -> Expr {
+        let mut values = values.into_iter();
+        let mut next = || values.next().unwrap_or(Expr::Any);
+        let (a, b, c) = (next(), next(), next());
+        let infinite = |domain| self.sized(Expr::Lit(Value::IntSet(domain)));
+        let is_positive = |it: &Expr| matches!(it, Expr::Lit(Value::Int(1..)));
+        match name {
+            "Nat" => infinite(IntDomain::Nat),
+            "Int" => infinite(IntDomain::Int),
+            "STRING" => infinite(IntDomain::String),
+            "Seq" => self.sized(call1(Expr::SeqSet, a)),
+            ".." => self.sized(call2(Expr::SetRange, a, b)),
+            "-." => self.in_range(call1(Expr::Neg, a)),
+            "+" => self.in_range(call2(Expr::Add, a, b)),
+            "-" => self.in_range(call2(Expr::Sub, a, b)),
+            "*" => self.in_range(call2(Expr::Mul, a, b)),
+            r"\div" => self.in_range(call2(Expr::Div, a, b)),
+            "^" => {
+                let is_defined =
+                    call2(Expr::Neq, Expr::SetEnum(vec![a.clone(), b.clone()]), Expr::SetEnum(vec![int(0)]));
+                or_fail(is_defined, self.in_range(call2(Expr::Exp, a, b)), &self.at.refuse("0^0"))
+            }
+            "%" if is_positive(&b) => call2(Expr::Mod, a, b),
+            "%" => {
+                let refusal = self.at.refuse("`%` by a number that is not positive");
+                or_fail(call2(Expr::Gt, b.clone(), int(0)), call2(Expr::Mod, a, b), &refusal)
+            }
+            "<" => call2(Expr::Lt, a, b),
+            ">" => call2(Expr::Gt, a, b),
+            "<=" => call2(Expr::Le, a, b),
+            ">=" => call2(Expr::Ge, a, b),
+            "Len" => call1(Expr::Len, a),
+            "Head" => call1(Expr::Head, a),
+            "Tail" => call1(Expr::Tail, a),
+            "Append" => call2(Expr::Append, a, b),
+            r"\o" => call2(Expr::Concat, a, b),
+            "SubSeq" => Expr::SubSeq(a.into(), b.into(), c.into()),
+            "SelectSeq" => call2(Expr::SelectSeq, a, b),
+            "Cardinality" => call1(Expr::Cardinality, a),
+            "IsFiniteSet" => call1(Expr::IsFiniteSet, a),
+            ":>" => call2(Expr::SingleFn, a, b),
+            "@@" => call2(Expr::FnMerge, a, b),
+            _ => or_fail(a, truth(true), &self.at.refuse("an Assert that fails")),
+        }
+    }
+}

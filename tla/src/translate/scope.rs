@@ -1,0 +1,366 @@
+//! What each name means: the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
+//!
+//! Every definition is checked for unknown names, names that are declared twice, and wrong numbers of arguments. TLC rejects these
+//! also where the model does not use the definition.
+use std::{collections::BTreeMap, iter};
+
+use super::{
+    Place, Refusal,
+    lower::Term,
+    syntax::{Definition, Form, Module, Node, Parameter, Unit, What},
+};
+
+/// The operators of the standard modules. Each digit after a slash is a parameter, and says how many arguments that one takes.
+const NATURALS: &str = r"Nat/ +/00 -/00 */00 ^/00 </00 >/00 <=/00 >=/00 %/00 \div/00 ../00";
+const STANDARD: &[(&str, &[&str])] = &[
+    ("Naturals", &[NATURALS]),
+    ("Integers", &[NATURALS, "Int/ -./0"]),
+    ("Sequences", &[r"Seq/0 Len/0 \o/00 Append/00 Head/0 Tail/0 SubSeq/000 SelectSeq/01"]),
+    ("FiniteSets", &["IsFiniteSet/0 Cardinality/0"]),
+    (
+        "TLC",
+        &[
+            "Print/00 PrintT/0 Assert/00 JavaTime/ TLCGet/0 TLCSet/00 :>/00 @@/00",
+            "Permutations/0 SortSeq/02 RandomElement/0 Any/ ToString/0 TLCEval/0",
+        ],
+    ),
+];
+const EVERYWHERE: &str = "TRUE/ FALSE/ BOOLEAN/ STRING/";
+
+pub(super) fn is_standard(module: &str) -> bool {
+    STANDARD.iter().any(|(name, _)| *name == module)
+}
+
+/// The names that are visible at some place: the last link of a chain.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Scope(Option<usize>);
+
+#[derive(Clone)]
+pub(super) enum Meaning<'a> {
+    Variable(&'a str),
+    Constant(&'a str),
+    Standard(&'static str),
+    Defined {
+        definition: &'a Definition,
+        scope: Scope,
+        is_recursive: bool,
+    },
+    /// `RECURSIVE` has declared the name, and its definition is still to come.
+    Announced,
+    /// An argument or a substitution. As in TLC, it is evaluated where it is used.
+    Argument(&'a Node, Scope),
+    /// A value that is computed once. If it may depend on the state, the flag says whether it was computed under a prime.
+    Bound(Term, Option<bool>),
+    /// A parameter or bound name of a definition that is only being checked.
+    Formal,
+    Instance(Scope),
+}
+
+pub(super) struct Entry<'a> {
+    pub(super) meaning: Meaning<'a>,
+    /// The number of arguments that each parameter takes.
+    pub(super) arities: Vec<usize>,
+    pub(super) is_instantiated: bool,
+}
+
+/// The names that a module gives to those that extend it, each with its entry.
+type Exports<'a> = Vec<(&'a str, usize)>;
+
+/// A root module or an `INSTANCE`, with the modules that it extends. These share their declarations.
+#[derive(Default)]
+struct Family<'a> {
+    /// The substitutions of an `INSTANCE`, and the scope around it.
+    instance: Option<(&'a [(String, Node)], Scope)>,
+    read: BTreeMap<&'a str, Exports<'a>>,
+    declared: Vec<&'a str>,
+}
+
+pub(super) struct Names<'a> {
+    modules: &'a BTreeMap<String, Module>,
+    links: Vec<(&'a str, usize, Scope)>,
+    pub(super) entries: Vec<Entry<'a>>,
+    pub(super) variables: Vec<&'a str>,
+    pub(super) constants: Vec<(&'a Place, &'a str)>,
+    pub(super) assumptions: Vec<(&'a Node, Scope)>,
+}
+
+impl<'a> Names<'a> {
+    /// Returns the names of all modules, and the scope at the end of the root module.
+    pub(super) fn of(modules: &'a BTreeMap<String, Module>, root: &str) -> Result<(Self, Scope), Refusal> {
+        let (links, entries, variables, constants, assumptions) = Default::default();
+        let mut names = Names { modules, links, entries, variables, constants, assumptions };
+        let (scope, _) = names.module(&modules[root], &mut Family::default())?;
+        Ok((names, scope))
+    }
+
+    fn module(
+        &mut self,
+        module: &'a Module,
+        family: &mut Family<'a>,
+    ) -> Result<(Scope, Exports<'a>), Refusal> {
+        let (first, is_instance) = (self.entries.len(), family.instance.is_some());
+        let everywhere = self.standard(&[EVERYWHERE]);
+        let (mut scope, mut exports) = (self.import(&module.at, Scope::default(), &everywhere)?, Vec::new());
+        for unit in &module.units {
+            let new = match &unit.what {
+                What::Extends(name) => self.exports(name, family)?,
+                What::Constant(Parameter { name, arity }) => self.declare(unit, name, *arity, family)?,
+                What::Variable(name) => self.declare(unit, name, 0, family)?,
+                What::Instance { name, module, with } => {
+                    let inner = self.instance(&unit.at, module, with, scope)?;
+                    match name {
+                        None => inner,
+                        Some(name) => {
+                            let inner = self.import(&unit.at, Scope::default(), &inner)?;
+                            vec![(&**name, self.entry(Meaning::Instance(inner), Vec::new()))]
+                        }
+                    }
+                }
+                What::Recursive(_) | What::Definition(_) => {
+                    scope = self.define_and_check(unit, scope)?;
+                    let What::Definition(Definition { name, .. }) = &unit.what else { continue };
+                    vec![(&**name, self.find(&unit.at, scope, name)?)]
+                }
+                What::Assumption(node) | What::Theorem(node) => {
+                    self.check(node, scope)?;
+                    // TLC does not check the assumptions of an instantiated module.
+                    if matches!(unit.what, What::Assumption(_)) && !is_instance {
+                        self.assumptions.push((node, scope));
+                    }
+                    continue;
+                }
+            };
+            scope = self.import(&unit.at, scope, &new)?;
+            if !unit.is_local {
+                exports.extend(new);
+            }
+        }
+        if self.entries[first..].iter().any(|entry| matches!(entry.meaning, Meaning::Announced)) {
+            return Err(module.at.refuse("a RECURSIVE without its definition"));
+        }
+        self.entries[first..].iter_mut().for_each(|entry| entry.is_instantiated |= is_instance);
+        Ok((scope, exports))
+    }
+
+    fn exports(&mut self, name: &'a str, family: &mut Family<'a>) -> Result<Exports<'a>, Refusal> {
+        if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
+            return Ok(self.standard(operators));
+        }
+        if !family.read.contains_key(name) {
+            let (_, exports) = self.module(&self.modules[name], family)?;
+            family.read.insert(name, exports);
+        }
+        Ok(family.read[name].clone())
+    }
+
+    fn standard(&mut self, operators: &[&'static str]) -> Exports<'a> {
+        let operators = operators.iter().flat_map(|list| list.split(' ')).filter_map(|it| it.split_once('/'));
+        let arities = |digits: &str| digits.bytes().map(|digit| usize::from(digit - b'0')).collect();
+        operators.map(|(name, digits)| (name, self.entry(Meaning::Standard(name), arities(digits)))).collect()
+    }
+
+    fn instance(
+        &mut self,
+        at: &Place,
+        module: &'a str,
+        with: &'a [(String, Node)],
+        scope: Scope,
+    ) -> Result<Exports<'a>, Refusal> {
+        let mut family = Family { instance: Some((with, scope)), ..Family::default() };
+        let mut exports = self.exports(module, &mut family)?;
+        if let Some((name, _)) = with.iter().find(|(name, _)| !family.declared.contains(&&**name)) {
+            return Err(at.refuse(format!("a substitution for {name}, which {module} does not declare")));
+        }
+        exports.retain(|(name, _)| !family.declared.contains(name));
+        Ok(exports)
+    }
+
+    /// Declares a constant or a variable. In an instance, the name stands for its substitution.
+    fn declare(
+        &mut self,
+        unit: &'a Unit,
+        name: &'a str,
+        arity: usize,
+        family: &mut Family<'a>,
+    ) -> Result<Exports<'a>, Refusal> {
+        family.declared.push(name);
+        let meaning = match family.instance {
+            Some((with, outer)) => match with.iter().find(|(replaced, _)| replaced == name) {
+                Some((_, node)) => {
+                    self.check_argument(node, arity, outer)?;
+                    Meaning::Argument(node, outer)
+                }
+                None => {
+                    let same = self.lookup(outer, name).filter(|it| self.entries[*it].arities.len() == arity);
+                    let missing =
+                        || unit.at.refuse(format!("an INSTANCE of this module with nothing for {name}"));
+                    return Ok(vec![(name, same.ok_or_else(missing)?)]);
+                }
+            },
+            None if matches!(unit.what, What::Variable(_)) => {
+                self.variables.push(name);
+                Meaning::Variable(name)
+            }
+            None => {
+                self.constants.push((&unit.at, name));
+                Meaning::Constant(name)
+            }
+        };
+        Ok(vec![(name, self.entry(meaning, vec![0; arity]))])
+    }
+
+    /// Adds names to a scope. A name may come again only with the same meaning.
+    fn import(&mut self, at: &Place, mut scope: Scope, names: &[(&'a str, usize)]) -> Result<Scope, Refusal> {
+        for &(name, entry) in names {
+            match self
+                .lookup(scope, name)
+                .map(|old| (old, &self.entries[old].meaning, &self.entries[entry].meaning))
+            {
+                None => scope = self.link(scope, name, entry),
+                Some((_, Meaning::Standard(_), Meaning::Standard(_))) => {}
+                Some((old, ..)) if old == entry => {}
+                Some(_) => return Err(at.refuse(format!("a second meaning for the name {name}"))),
+            }
+        }
+        Ok(scope)
+    }
+
+    /// Adds a definition, or the announcement of a recursive one, to a scope.
+    pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Refusal> {
+        let (name, arities, definition) = match &unit.what {
+            What::Recursive(Parameter { name, arity }) => (name, vec![0; *arity], None),
+            What::Definition(it) => (&it.name, it.parameters.iter().map(|it| it.arity).collect(), Some(it)),
+            _ => return Ok(outer),
+        };
+        let is_announced = |it: &usize| {
+            matches!(self.entries[*it].meaning, Meaning::Announced) && self.entries[*it].arities == arities
+        };
+        let announced = self.lookup(outer, name).filter(is_announced);
+        let entry = announced.unwrap_or_else(|| self.entry(Meaning::Announced, arities));
+        let inner = self.import(&unit.at, outer, &[(name, entry)])?;
+        if let Some(definition) = definition {
+            let is_recursive = announced.is_some() || definition.is_recursive_function;
+            let scope = if is_recursive { inner } else { outer };
+            self.entries[entry].meaning = Meaning::Defined { definition, scope, is_recursive };
+        }
+        Ok(inner)
+    }
+
+    fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Refusal> {
+        let inner = self.define(unit, outer)?;
+        if let What::Definition(Definition { parameters, body, is_recursive_function, .. }) = &unit.what {
+            let scope = if *is_recursive_function { inner } else { outer };
+            let scope = self.formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
+            self.check(body, scope)?;
+        }
+        Ok(inner)
+    }
+
+    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<(), Refusal> {
+        match &node.form {
+            Form::Number(_) | Form::Text(_) => Ok(()),
+            Form::Call(path, arguments) => {
+                let Entry { arities, meaning, .. } = &self.entries[self.resolve(&node.at, scope, path)?];
+                if arities.len() != arguments.len() || matches!(meaning, Meaning::Instance(_)) {
+                    return Err(node.at.refuse(format!(
+                        "{} with {} arguments",
+                        path.join("!"),
+                        arguments.len()
+                    )));
+                }
+                iter::zip(arguments, arities.clone())
+                    .try_for_each(|(it, arity)| self.check_argument(it, arity, scope))
+            }
+            Form::Builtin(_, operands) => operands.iter().try_for_each(|it| self.check(it, scope)),
+            Form::Record(_, fields) => fields.iter().enumerate().try_for_each(|(place, (name, value))| {
+                if fields[..place].iter().any(|(other, _)| other == name) {
+                    return Err(node.at.refuse(format!("a record with two fields {name}")));
+                }
+                self.check(value, scope)
+            }),
+            Form::Binding(_, binders, body) => {
+                binders.iter().flat_map(|it| &it.set).try_for_each(|set| self.check(set, scope))?;
+                let names = binders.iter().flat_map(|it| &it.names).map(|name| (&**name, 0));
+                let inner = self.formals(&node.at, scope, names)?;
+                self.check(body, inner)
+            }
+            Form::Let(units, body) => {
+                let inner = units.iter().try_fold(scope, |scope, unit| self.define_and_check(unit, scope))?;
+                self.check(body, inner)
+            }
+            Form::Lambda(..) => Err(node.at.refuse("a LAMBDA where a value is needed")),
+            Form::Except(function, updates) => {
+                self.check(function, scope)?;
+                let inner = self.bind(scope, "@", Meaning::Formal);
+                updates.iter().try_for_each(|(path, value)| {
+                    path.iter().try_for_each(|key| self.check(key, scope))?;
+                    self.check(value, inner)
+                })
+            }
+        }
+    }
+
+    fn check_argument(&mut self, node: &'a Node, arity: usize, scope: Scope) -> Result<(), Refusal> {
+        match &node.form {
+            _ if arity == 0 => self.check(node, scope),
+            Form::Lambda(parameters, body) if parameters.len() == arity => {
+                let inner = self.formals(&node.at, scope, parameters.iter().map(|it| (&*it.name, 0)))?;
+                self.check(body, inner)
+            }
+            Form::Call(path, arguments)
+                if arguments.is_empty()
+                    && self.entries[self.resolve(&node.at, scope, path)?].arities == vec![0; arity] =>
+            {
+                Ok(())
+            }
+            _ => Err(node.at.refuse(format!("an argument that is no operator with {arity} parameters"))),
+        }
+    }
+
+    fn formals(
+        &mut self,
+        at: &Place,
+        scope: Scope,
+        names: impl Iterator<Item = (&'a str, usize)>,
+    ) -> Result<Scope, Refusal> {
+        let names: Vec<_> =
+            names.map(|(name, arity)| (name, self.entry(Meaning::Formal, vec![0; arity]))).collect();
+        self.import(at, scope, &names)
+    }
+
+    pub(super) fn resolve(&self, at: &Place, mut scope: Scope, path: &[String]) -> Result<usize, Refusal> {
+        for name in &path[..path.len() - 1] {
+            let Meaning::Instance(inner) = self.entries[self.find(at, scope, name)?].meaning else {
+                return Err(at.refuse(format!("`{name}!`, which selects a part of a definition")));
+            };
+            scope = inner;
+        }
+        self.find(at, scope, &path[path.len() - 1])
+    }
+
+    pub(super) fn find(&self, at: &Place, scope: Scope, name: &str) -> Result<usize, Refusal> {
+        self.lookup(scope, name).ok_or_else(|| at.refuse(format!("`{name}`, which nothing defines")))
+    }
+
+    pub(super) fn lookup(&self, scope: Scope, name: &str) -> Option<usize> {
+        let link = |scope: Scope| scope.0.map(|link| &self.links[link]);
+        iter::successors(link(scope), |(.., outer)| link(*outer))
+            .find(|(it, ..)| *it == name)
+            .map(|(_, entry, _)| *entry)
+    }
+
+    pub(super) fn bind(&mut self, scope: Scope, name: &'a str, meaning: Meaning<'a>) -> Scope {
+        let entry = self.entry(meaning, Vec::new());
+        self.link(scope, name, entry)
+    }
+
+    pub(super) fn link(&mut self, scope: Scope, name: &'a str, entry: usize) -> Scope {
+        self.links.push((name, entry, scope));
+        Scope(Some(self.links.len() - 1))
+    }
+
+    pub(super) fn entry(&mut self, meaning: Meaning<'a>, arities: Vec<usize>) -> usize {
+        self.entries.push(Entry { meaning, arities, is_instantiated: false });
+        self.entries.len() - 1
+    }
+}

@@ -1,0 +1,320 @@
+//! Membership, and the constructs that bind names or build sets, records and functions.
+use std::sync::Arc;
+
+use tla_checker::{
+    ast::{Expr, IntDomain, Value},
+    intern::intern,
+};
+
+use super::{
+    Refusal,
+    build::{and, call1, call2, if_else, int, opaque, or_fail, truth},
+    kinds::Kind,
+    lower::{Context, Level, Lowered, Lowering, Role, Term},
+    scope::{Meaning, Scope},
+    syntax::{Binder, Node},
+};
+
+/// The engine builds a set in memory to enumerate it. TLC enumerates larger ones without that.
+const MOST_ELEMENTS: i64 = 200_000;
+
+/// The label of a set behind the guard of its size. A test of membership needs no such guard.
+const SIZED: &str = "$sized";
+
+/// A bound name, its set, and the kind of its values.
+type Bound = (Arc<str>, Expr, Kind);
+
+impl<'a> Lowering<'a> {
+    /// Translates a node that is a set, and returns the kind of its elements.
+    pub(super) fn set(&mut self, node: &'a Node, cx: Context) -> Lowered {
+        let element = self.kinds.unknown();
+        let kind = self.kinds.set(element);
+        Ok((self.value(node, kind, cx)?, element))
+    }
+
+    /// Guards a set that may be too large to build.
+    pub(super) fn sized(&self, set: Expr) -> Expr {
+        let count = |set: &Expr| call1(Expr::Cardinality, set.clone());
+        let times = |product, set| call2(Expr::Mul, product, count(set));
+        let size = match &set {
+            Expr::SetRange(low, high) => Some(Expr::Sub(high.clone(), low.clone())),
+            Expr::Powerset(base) => Some(call2(Expr::Exp, int(2), count(base))),
+            Expr::FunctionSet(keys, values) => Some(call2(Expr::Exp, count(values), count(keys))),
+            Expr::Cartesian(sets) => Some(sets.iter().fold(int(1), times)),
+            Expr::RecordSet(fields) => Some(fields.iter().map(|(_, set)| set).fold(int(1), times)),
+            _ => None,
+        };
+        let (fits, what) = match size {
+            Some(size) => (call2(Expr::Le, size, int(MOST_ELEMENTS)), format!("more than {MOST_ELEMENTS}")),
+            None => (truth(false), "infinitely many".into()),
+        };
+        let refusal = self.at.refuse(format!("to enumerate a set of {what} elements"));
+        Expr::LabeledAction(SIZED.into(), or_fail(fits, set, &refusal).into())
+    }
+
+    /// Translates `element \in set`, with the element computed once.
+    pub(super) fn membership(&mut self, element: Expr, set: Expr) -> Expr {
+        if matches!(element, Expr::Var(_) | Expr::Lit(_)) || !has_structure(&set) {
+            return self.member(&element, set);
+        }
+        let name = self.fresh("element");
+        let test = self.member(&Expr::Var(name.clone()), set);
+        Expr::Let(name, opaque(element).into(), test.into())
+    }
+
+    pub(super) fn subset(&mut self, part: Expr, whole: Expr) -> Expr {
+        if !has_structure(&whole) {
+            return call2(Expr::Subset, part, whole);
+        }
+        let name = self.fresh("element");
+        let test = self.member(&Expr::Var(name.clone()), whole);
+        Expr::Forall(name, part.into(), test.into())
+    }
+
+    /// Tests membership by the structure of the set, which may be infinite. With `Any` for its parts, the engine tests only the shape.
+    pub(super) fn member(&mut self, it: &Expr, set: Expr) -> Expr {
+        let is_in = |set: Expr| call2(Expr::In, it.clone(), set);
+        let at = |key: Expr| call2(Expr::FnApp, it.clone(), key);
+        let mut has_values_in = |shape: Expr, values: Expr| {
+            let key = self.fresh("key");
+            let test = self.member(&at(Expr::Var(key.clone())), values);
+            and([is_in(shape), Expr::Forall(key, call1(Expr::Domain, it.clone()).into(), test.into())])
+        };
+        match set {
+            Expr::SeqSet(values) => has_values_in(call1(Expr::SeqSet, Expr::Any), *values),
+            Expr::FunctionSet(keys, values) => {
+                has_values_in(call2(Expr::FunctionSet, *keys, Expr::Any), *values)
+            }
+            Expr::LabeledAction(label, guarded) if *label == *SIZED => match *guarded {
+                Expr::If(_, set, _) => self.member(it, *set),
+                other => is_in(other),
+            },
+            Expr::SetRange(low, high) => and([
+                is_in(Expr::Lit(Value::IntSet(IntDomain::Int))),
+                call2(Expr::Le, *low, it.clone()),
+                call2(Expr::Le, it.clone(), *high),
+            ]),
+            Expr::Union(one, other) => call2(Expr::Or, self.member(it, *one), self.member(it, *other)),
+            Expr::Intersect(one, other) => and([self.member(it, *one), self.member(it, *other)]),
+            Expr::SetMinus(one, other) => {
+                and([self.member(it, *one), call1(Expr::Not, self.member(it, *other))])
+            }
+            Expr::SetFilter(name, base, test) => {
+                let Expr::TLCEval(base) = *base else { return is_in(Expr::SetFilter(name, base, test)) };
+                and([self.member(it, *base), Expr::Let(name, opaque(it.clone()).into(), test)])
+            }
+            Expr::Powerset(base) => {
+                and([is_in(call1(Expr::Powerset, Expr::Any)), self.subset(it.clone(), *base)])
+            }
+            Expr::Cartesian(sets) => {
+                let shape = is_in(Expr::Cartesian(vec![Expr::Any; sets.len()]));
+                and([shape]
+                    .into_iter()
+                    .chain((1..).zip(sets).map(|(place, set)| self.member(&at(int(place)), set))))
+            }
+            Expr::RecordSet(fields) => {
+                let shape = is_in(Expr::RecordSet(
+                    fields.iter().map(|(name, _)| (name.clone(), Expr::Any)).collect(),
+                ));
+                let field = |(name, set)| self.member(&at(Expr::Lit(Value::Str(name))), set);
+                and([shape].into_iter().chain(fields.into_iter().map(field)))
+            }
+            other => is_in(other),
+        }
+    }
+
+    pub(super) fn record(&mut self, is_set: bool, fields: &'a [(String, Node)], cx: Context) -> Lowered {
+        let (mut values, mut kinds) = (Vec::new(), Vec::new());
+        for (name, node) in fields {
+            let (value, kind) = if is_set { self.set(node, cx)? } else { self.any(node, cx)? };
+            values.push((intern(name), value));
+            kinds.push((Value::Str(intern(name)), kind));
+        }
+        let kind = self.kinds.fields(Kind::TEXT, kinds);
+        Ok(if is_set {
+            (self.sized(Expr::RecordSet(values)), self.kinds.set(kind))
+        } else {
+            (Expr::RecordLit(values), kind)
+        })
+    }
+
+    pub(super) fn any(&mut self, node: &'a Node, cx: Context) -> Lowered {
+        self.lower(node, cx.with(Role::Value)).map(|term| (term.expr, term.kind))
+    }
+
+    /// Translates a key, and returns the kind of what a function of this kind has for it.
+    pub(super) fn key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
+        let ((key, kind), value) = (self.any(node, cx)?, self.kinds.unknown());
+        let needed = match &key {
+            Expr::Lit(literal @ (Value::Int(_) | Value::Str(_))) => {
+                self.kinds.fields(kind, [(literal.clone(), value)])
+            }
+            _ => self.kinds.function(kind, value),
+        };
+        self.unify(function, needed)?;
+        Ok((key, value))
+    }
+
+    pub(super) fn except(
+        &mut self,
+        function: &'a Node,
+        updates: &'a [(Vec<Node>, Node)],
+        cx: Context,
+    ) -> Lowered {
+        let ((function, whole), mut all) = (self.any(function, cx)?, Vec::new());
+        for (path, value) in updates {
+            let (mut keys, mut kind) = (Vec::new(), whole);
+            for node in path {
+                let (key, inner) = self.key(kind, node, cx)?;
+                keys.push(key);
+                kind = inner;
+            }
+            // `@` gets a name of its own, because it may be passed to a definition that has another EXCEPT.
+            let old = self.fresh("@");
+            let term = Term { expr: Expr::Var(old.clone()), kind, level: Level::Constant };
+            let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, Some(cx.is_primed)));
+            all.push((
+                keys,
+                Expr::Let(old, Expr::OldValue.into(), self.value(value, kind, cx.within(scope))?.into()),
+            ));
+        }
+        Ok((Expr::Except(function.into(), all), whole))
+    }
+
+    pub(super) fn binding(
+        &mut self,
+        sign: &str,
+        binders: &'a [Binder],
+        body: &'a Node,
+        cx: Context,
+    ) -> Lowered {
+        if sign == "function" {
+            let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
+            let (body, value) = self.any(body, cx.within(scope))?;
+            return Ok((Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value)));
+        }
+        let (mut bound, scope) = self.bind(binders, cx)?;
+        let cx = cx.within(scope);
+        if sign == "map" {
+            let (body, kind) = self.any(body, cx)?;
+            let union = |all, (name, set, _): Bound| {
+                call1(Expr::BigUnion, Expr::SetMap(name, set.into(), Box::new(all)))
+            };
+            return Ok((bound.into_iter().rfold(Expr::SetEnum(vec![body]), union), self.kinds.set(kind)));
+        }
+        if sign == r"\A" || sign == r"\E" {
+            let body = self.formula(body, cx)?;
+            let tries_all = sign == r"\E" && self.tries_all(cx);
+            let quantify = |body: Expr, (name, set, _): Bound| match sign {
+                _ if tries_all => call2(Expr::In, truth(true), Expr::SetMap(name, set.into(), body.into())),
+                r"\E" => Expr::Exists(name, set.into(), body.into()),
+                _ => Expr::Forall(name, set.into(), body.into()),
+            };
+            return Ok((bound.into_iter().rfold(body, quantify), Kind::BOOLEAN));
+        }
+        let Some((name, set, kind)) = bound.pop().filter(|_| bound.is_empty()) else {
+            return Err(self.at.refuse("several bound names where one is needed"));
+        };
+        // The engine has a shortcut of its own for filters of a `SUBSET`, which `opaque` turns off.
+        let fitting = Expr::SetFilter(name, opaque(set).into(), self.value(body, Kind::BOOLEAN, cx)?.into());
+        Ok(if sign == "filter" { (fitting, self.kinds.set(kind)) } else { (self.choice(fitting), kind) })
+    }
+
+    /// Both engines choose the least of several numbers. TLC orders other values by when it first read their names.
+    fn choice(&mut self, fitting: Expr) -> Expr {
+        let (name, element) = (self.fresh("fitting"), self.fresh("element"));
+        let all = || Expr::Var(name.clone());
+        let count = || call1(Expr::Cardinality, all());
+        let are_numbers = call2(Expr::Subset, all(), Expr::Lit(Value::IntSet(IntDomain::Int)));
+        let first = Expr::Choose(element, all().into(), truth(true).into());
+        let of_several = or_fail(
+            are_numbers,
+            first.clone(),
+            &self.at.refuse("a CHOOSE among several values that are no numbers"),
+        );
+        let of_some = if_else(call2(Expr::Eq, count(), int(1)), first, of_several);
+        let chosen = or_fail(
+            call2(Expr::Gt, count(), int(0)),
+            of_some,
+            &self.at.refuse("a CHOOSE that no value satisfies"),
+        );
+        opaque(Expr::Let(name.clone(), fitting.into(), chosen.into()))
+    }
+
+    /// The domain of a function of several arguments is a set of tuples.
+    pub(super) fn as_one_binder(
+        &mut self,
+        binders: &'a [Binder],
+        cx: Context,
+    ) -> Result<(Arc<str>, Expr, Kind, Scope), Refusal> {
+        let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
+        let whole = self.fresh("key");
+        let part = |place: usize| call2(Expr::FnApp, Expr::Var(whole.clone()), int(place as i64 + 1));
+        let (mut bound, scope) =
+            self.bind_to(binders, cx, &|place, name| if count == 1 { name } else { part(place) })?;
+        if count == 1 {
+            let (name, set, kind) = bound.remove(0);
+            return Ok((name, set, kind, scope));
+        }
+        let (sets, kinds): (Vec<_>, Vec<_>) = bound.into_iter().map(|(_, set, kind)| (set, kind)).unzip();
+        Ok((whole.clone(), self.sized(Expr::Cartesian(sets)), self.kinds.tuple(&kinds), scope))
+    }
+
+    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<Bound>, Scope), Refusal> {
+        self.bind_to(binders, cx, &|_, name| name)
+    }
+
+    /// Binds names. `value` is given the place and the variable of each element, and returns the expression that stands for it.
+    fn bind_to(
+        &mut self,
+        binders: &'a [Binder],
+        cx: Context,
+        value: &dyn Fn(usize, Expr) -> Expr,
+    ) -> Result<(Vec<Bound>, Scope), Refusal> {
+        let (mut bound, mut scope) = (Vec::new(), cx.scope);
+        for Binder { names, is_tuple, set } in binders {
+            let set = set.as_ref().ok_or_else(|| {
+                self.at.refuse(format!(r"a bound name without a set: `{} \in …`", names[0]))
+            })?;
+            for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
+                let (name, (set, kind)) = (self.fresh(&group[0]), self.set(set, cx)?);
+                let whole = value(bound.len(), Expr::Var(name.clone()));
+                let mut parts = vec![(whole.clone(), kind)];
+                if *is_tuple {
+                    let fits = call2(Expr::Eq, call1(Expr::Len, whole.clone()), int(group.len() as i64));
+                    let tuple = or_fail(
+                        fits,
+                        whole,
+                        &self.at.refuse("a tuple of names for a tuple of another length"),
+                    );
+                    let part = |place: usize| {
+                        (call2(Expr::FnApp, tuple.clone(), int(place as i64)), self.kinds.unknown())
+                    };
+                    parts = (1..=group.len()).map(part).collect();
+                    let needed = self.kinds.tuple(&parts.iter().map(|(_, kind)| *kind).collect::<Vec<_>>());
+                    self.unify(kind, needed)?;
+                }
+                for (name, (expr, kind)) in group.iter().zip(parts) {
+                    scope = self.names.bind(
+                        scope,
+                        name,
+                        Meaning::Bound(Term { expr, kind, level: Level::Constant }, None),
+                    );
+                }
+                bound.push((name, set, kind));
+            }
+        }
+        Ok((bound, scope))
+    }
+}
+
+/// Whether `member` can test membership without building the set.
+fn has_structure(set: &Expr) -> bool {
+    match set {
+        Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
+            has_structure(one) || has_structure(other)
+        }
+        Expr::LabeledAction(..) | Expr::SetFilter(..) => true,
+        _ => false,
+    }
+}

@@ -1,0 +1,254 @@
+//! The syntax tree of a module, and the parser of its declarations and definitions.
+use std::sync::Arc;
+
+use super::{
+    Place, Refusal,
+    tokens::{END, Sort, Token},
+};
+
+pub(super) struct Module {
+    pub(super) name: String,
+    pub(super) at: Place,
+    pub(super) units: Vec<Unit>,
+}
+
+pub(super) struct Unit {
+    pub(super) at: Place,
+    pub(super) is_local: bool,
+    pub(super) what: What,
+}
+
+pub(super) enum What {
+    Extends(String),
+    Constant(Parameter),
+    Variable(String),
+    Recursive(Parameter),
+    Definition(Definition),
+    Instance { name: Option<String>, module: String, with: Vec<(String, Node)> },
+    Assumption(Node),
+    Theorem(Node),
+}
+
+pub(super) struct Parameter {
+    pub(super) name: String,
+    pub(super) arity: usize,
+}
+
+pub(super) struct Definition {
+    pub(super) name: String,
+    pub(super) parameters: Vec<Parameter>,
+    pub(super) body: Node,
+    /// Whether this is `f[x \in S] == …` with `f` in its body.
+    pub(super) is_recursive_function: bool,
+}
+
+pub(super) struct Node {
+    pub(super) at: Place,
+    pub(super) form: Form,
+}
+
+pub(super) enum Form {
+    Number(i64),
+    Text(String),
+    /// A name or a definable operator, with its arguments. `I!Op` has two names.
+    Call(Vec<String>, Vec<Node>),
+    /// A construct of the language, such as `IF` or `\cup`, with its operands.
+    Builtin(&'static str, Vec<Node>),
+    /// A record, or with `true` a set of records.
+    Record(bool, Vec<(String, Node)>),
+    /// `\A`, `\E`, `CHOOSE`, `filter`, `map` or `function`, with the bound names and the body.
+    Binding(&'static str, Vec<Binder>, Box<Node>),
+    Let(Vec<Unit>, Box<Node>),
+    Lambda(Vec<Parameter>, Box<Node>),
+    /// The function, and each path with its new value.
+    Except(Box<Node>, Vec<(Vec<Node>, Node)>),
+}
+
+/// `x, y \in S`, or `<<x, y>> \in S`.
+pub(super) struct Binder {
+    pub(super) names: Vec<String>,
+    pub(super) is_tuple: bool,
+    pub(super) set: Option<Node>,
+}
+
+pub(super) struct Parser<'a> {
+    file: &'a Arc<str>,
+    tokens: &'a [Token],
+    pub(super) next: usize,
+    /// The column of the innermost bullet. A token at or left of it ends the item.
+    pub(super) bullet: usize,
+    pub(super) depth: usize,
+}
+
+impl<'a> Parser<'a> {
+    pub(super) fn new(file: &'a Arc<str>, tokens: &'a [Token]) -> Self {
+        Parser { file, tokens, next: 0, bullet: 0, depth: 0 }
+    }
+
+    pub(super) fn module(mut self) -> Result<Module, Refusal> {
+        let at = self.place();
+        self.expect("----")?;
+        self.expect("MODULE")?;
+        let name = self.name()?;
+        self.expect("----")?;
+        let mut units = Vec::new();
+        if self.is("EXTENDS") {
+            let at = self.place();
+            self.next += 1;
+            let extended = self.list(Self::name)?.into_iter();
+            units.extend(extended.map(|name| Unit {
+                at: at.clone(),
+                is_local: false,
+                what: What::Extends(name),
+            }));
+        }
+        while !self.is(END) {
+            if !self.take("----") {
+                self.unit(&mut units)?;
+            }
+        }
+        Ok(Module { name, at, units })
+    }
+
+    /// Reads one declaration or definition. A declaration of several names adds a unit for each.
+    pub(super) fn unit(&mut self, units: &mut Vec<Unit>) -> Result<(), Refusal> {
+        let (at, is_local) = (self.place(), self.take("LOCAL"));
+        let all = if self.is("INSTANCE") {
+            vec![self.instance(None)?]
+        } else if is_local {
+            vec![self.definition()?]
+        } else if self.take("CONSTANT") {
+            self.list(Self::parameter)?.into_iter().map(What::Constant).collect()
+        } else if self.take("VARIABLE") {
+            self.list(Self::name)?.into_iter().map(What::Variable).collect()
+        } else if self.take("RECURSIVE") {
+            self.list(Self::parameter)?.into_iter().map(What::Recursive).collect()
+        } else if self.take("ASSUME") {
+            self.statement(What::Assumption)?
+        } else if self.take("THEOREM") {
+            self.statement(What::Theorem)?
+        } else {
+            vec![self.definition()?]
+        };
+        units.extend(all.into_iter().map(|what| Unit { at: at.clone(), is_local, what }));
+        Ok(())
+    }
+
+    /// An assumption or a theorem with a name is also a definition of that name.
+    fn statement(&mut self, state: fn(Node) -> What) -> Result<Vec<What>, Refusal> {
+        if !self.is_ahead(1, "==") {
+            return Ok(vec![state(self.expression()?)]);
+        }
+        let named = Node { at: self.place(), form: Form::Call(vec![self.ahead(0).text.clone()], Vec::new()) };
+        Ok(vec![self.definition()?, state(named)])
+    }
+
+    fn definition(&mut self) -> Result<What, Refusal> {
+        let (at, mut name) = (self.place(), self.name()?);
+        let (mut parameters, mut binders) = (Vec::new(), None);
+        if self.take("(") {
+            parameters = self.list(Self::parameter)?;
+            self.expect(")")?;
+        } else if self.take("[") {
+            binders = Some(self.binders()?);
+            self.expect("]")?;
+        } else if let Some(operator) = self.definable_operator() {
+            parameters = vec![Parameter { name, arity: 0 }, Parameter { name: self.name()?, arity: 0 }];
+            name = operator.to_owned();
+        }
+        self.expect("==")?;
+        if self.is("INSTANCE") {
+            if !parameters.is_empty() || binders.is_some() {
+                return Err(at.refuse("an INSTANCE with parameters"));
+            }
+            return self.instance(Some(name));
+        }
+        let (from, mut body) = (self.next, self.expression()?);
+        let is_named = |token: &Token| token.sort == Sort::Name && token.text == name;
+        let is_recursive_function = binders.is_some() && self.tokens[from..self.next].iter().any(is_named);
+        if let Some(binders) = binders {
+            body = Node { at, form: Form::Binding("function", binders, Box::new(body)) };
+        }
+        Ok(What::Definition(Definition { name, parameters, body, is_recursive_function }))
+    }
+
+    fn instance(&mut self, name: Option<String>) -> Result<What, Refusal> {
+        self.expect("INSTANCE")?;
+        let module = self.name()?;
+        let substitution = |parser: &mut Self| {
+            let name = parser.name()?;
+            parser.expect("<-")?;
+            Ok((name, parser.expression()?))
+        };
+        let with = if self.take("WITH") { self.list(substitution)? } else { Vec::new() };
+        Ok(What::Instance { name, module, with })
+    }
+
+    pub(super) fn parameter(&mut self) -> Result<Parameter, Refusal> {
+        let (name, mut arity) = (self.name()?, 0);
+        if self.take("(") {
+            arity = self.list(|parser| parser.expect("_"))?.len();
+            self.expect(")")?;
+        }
+        Ok(Parameter { name, arity })
+    }
+
+    /// Reads one or more items with commas between them.
+    pub(super) fn list<T>(
+        &mut self,
+        item: impl Fn(&mut Self) -> Result<T, Refusal>,
+    ) -> Result<Vec<T>, Refusal> {
+        let mut items = vec![item(self)?];
+        while self.take(",") {
+            items.push(item(self)?);
+        }
+        Ok(items)
+    }
+
+    pub(super) fn name(&mut self) -> Result<String, Refusal> {
+        let token = self.peek().filter(|token| token.sort == Sort::Name).ok_or_else(|| self.unexpected())?;
+        self.next += 1;
+        Ok(token.text.clone())
+    }
+
+    pub(super) fn ahead(&self, tokens: usize) -> &'a Token {
+        &self.tokens[(self.next + tokens).min(self.tokens.len() - 1)]
+    }
+
+    pub(super) fn is_ahead(&self, tokens: usize, sign: &str) -> bool {
+        let token = self.ahead(tokens);
+        token.sort == Sort::Sign && token.text == sign
+    }
+
+    /// The next token, unless it ends the item of a list of `/\` or `\/`.
+    pub(super) fn peek(&self) -> Option<&'a Token> {
+        Some(self.ahead(0)).filter(|token| token.column > self.bullet)
+    }
+
+    pub(super) fn is(&self, sign: &str) -> bool {
+        self.peek().is_some() && self.is_ahead(0, sign)
+    }
+
+    pub(super) fn take(&mut self, sign: &str) -> bool {
+        let is_there = self.is(sign);
+        self.next += usize::from(is_there);
+        is_there
+    }
+
+    pub(super) fn expect(&mut self, sign: &str) -> Result<(), Refusal> {
+        if self.take(sign) { Ok(()) } else { Err(self.unexpected()) }
+    }
+
+    pub(super) fn place(&self) -> Place {
+        Place { file: self.file.clone(), line: self.ahead(0).line }
+    }
+
+    pub(super) fn unexpected(&self) -> Refusal {
+        let Token { text, column, .. } = self.ahead(0);
+        if ["BY", "PROOF", "OBVIOUS", "OMITTED"].contains(&&**text) {
+            return self.place().refuse("a proof");
+        }
+        let why = if self.peek().is_some() { "" } else { r", which is not to the right of its /\ or \/" };
+        self.place().refuse(format!("`{text}` in column {column}{why}"))
+    }
+}

@@ -1,0 +1,172 @@
+//! Modules of one's own: the built-in engine gives TLC's verdict or none.
+//!
+//! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+use synod_tla::{Engine, Followed, Module, Report, Shelf, TlaError, Verdict, Violation, follow};
+
+fn specs() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/specs")
+}
+
+fn in_words(report: &Report) -> String {
+    match &report.outcome.verdict {
+        Verdict::Holds => format!("{} states", report.outcome.distinct),
+        Verdict::Violated(violation) => violation.to_string(),
+    }
+}
+
+/// An empty temporary folder.
+fn scratch() -> Shelf {
+    Shelf::at(Path::new(env!("CARGO_MANIFEST_DIR"))).copy("src").expect("a temporary folder")
+}
+
+fn check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
+    let shelf = scratch();
+    Module { tla: shelf.write("M.tla", tla)?, cfg: shelf.write("M.cfg", cfg)? }
+        .check(Some(Engine::TlaChecker))
+}
+
+/// A module whose sixth line is this text.
+fn with_line(line: &str) -> String {
+    let head =
+        "---- MODULE M ----\nEXTENDS Integers, Sequences, TLC\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x";
+    format!("{head}\n{line}\n====\n")
+}
+
+#[test]
+fn verdicts_are_those_of_tlc() {
+    for (module, cfg, verdict) in [
+        ("Wallet", None, "WithinLimit"),
+        ("Lease", None, "2 states"),
+        ("TwoLocks", None, Violation::DEADLOCK),
+        ("Square", None, "NotNegative"),
+        ("Bit", None, "2 states"),
+        ("Three", None, "3 states"),
+        ("Expressions", None, "0 states"),
+        ("Clock", Some("unfair"), "Rings"),
+        ("Clock", Some("weak"), "Rings"),
+        ("Clock", Some("strong"), "6 states"),
+        ("Clock", Some("steps"), "Grows"),
+        ("Clock", Some("constraint"), "Early"),
+        ("Clock", Some("Clock.ends.cfg"), "2 states"),
+        ("Clock", Some("initial"), "Quiet"),
+    ] {
+        let found = Module::find(&specs().join(format!("{module}.tla")), cfg)
+            .and_then(|it| it.check(Some(Engine::TlaChecker)));
+        assert_eq!(
+            found.as_ref().map(in_words).map_err(ToString::to_string).as_deref(),
+            Ok(verdict),
+            "{module} {cfg:?}"
+        );
+    }
+}
+
+#[test]
+fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
+    for (line, construct) in [
+        ("Inv == 2147483647 + x > 0", "overflow"),
+        (r#"Inv == x # "none""#, "a string and a number"),
+        ("Inv == x \\notin {1, {2}}", "a set and a number"),
+        ("Inv == [a |-> x] # [a |-> TRUE]", "a Boolean"),
+        ("Inv == 5 % (x - 1) = 0", "`%`"),
+        ("Inv == x^x = 1", "0^0"),
+        (r#"Inv == (CHOOSE s \in {"b", "a"} : TRUE) = "a""#, "CHOOSE among several"),
+        ("Inv == \\A k \\in Nat : k < 200", "infinitely many"),
+        ("Inv == \\E f \\in [1..20 -> 1..3] : TRUE", "more than 200000"),
+        ("Inv == TRUE /\\ TRUE \\/ TRUE", "without parentheses"),
+        ("Inv == 2 * -3 < 0", "without parentheses"),
+        ("Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>", "cannot evaluate"),
+        ("Inv == x' = x", "primes"),
+        ("Inv == \\A x \\in {1} : TRUE", "second meaning"),
+        ("Inv == TRUE  Unused == y", "`y`, which nothing defines"),
+        ("Inv == Later  Later == TRUE", "`Later`"),
+        ("Inv == Cardinality({}) = 0", "`Cardinality`"),
+        ("Inv == RandomElement({1}) = 1", "RandomElement"),
+        (r#"Inv == Assert(x = 0, "x")"#, "Assert"),
+        ("Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]", "recursion"),
+        ("Inv == TRUE  INSTANCE SequencesExt", "SequencesExt"),
+        ("Inv == TRUE  THEOREM Inv BY DEF Inv", "a proof"),
+        ("Inv == TRUE ?", "`?`"),
+    ] {
+        is_refused(line, "INIT Init NEXT Next INVARIANT Inv", ("M.tla", 6), construct);
+    }
+    // The engine would take the first two for assignments, and would not evaluate the second disjunct of the third.
+    for step in ["Step == 1 = x'", "Step == x'[1] = 1", "Step == (x = 0 \\/ <<1>>[x] = 1) /\\ x' = x"] {
+        let refused = check(&with_line(step), "INIT Init NEXT Step");
+        assert!(matches!(refused, Err(TlaError::Refused { .. })), "{step}: {refused:?}");
+    }
+    for section in ["SYMMETRY", "VIEW", "ACTION_CONSTRAINT", "ALIAS", "POSTCONDITION"] {
+        is_refused("", &format!("INIT Init NEXT Next\n{section} Init"), ("M.cfg", 2), section);
+    }
+    is_refused("CONSTANT N", "INIT Init NEXT Next", ("M.tla", 6), "the constant N");
+    is_refused("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2), "shape");
+}
+
+fn is_refused(line: &str, cfg: &str, (file, number): (&str, usize), construct: &str) {
+    let checked = check(&with_line(line), cfg);
+    let Err(error @ TlaError::Refused { refusal, .. }) = &checked else { panic!("{line}: {checked:?}") };
+    assert!(
+        refusal.file.ends_with(file) && refusal.line == number && refusal.construct.contains(construct),
+        "{line}: {refusal}"
+    );
+    assert!(
+        error.to_string().contains("--engine tlc") && error.to_string().contains("TLA2TOOLS_JAR"),
+        "{error}"
+    );
+}
+
+#[test]
+fn only_what_the_cfg_names_is_checked_and_every_assumption() {
+    let verdict = |line| in_words(&check(&with_line(line), "INIT Init NEXT Next").expect(line));
+    assert_eq!(verdict("TypeOK == FALSE  Inv == FALSE"), "2 states");
+    assert_eq!(verdict("ASSUME 1 > 2"), "the ASSUME in line 6 of M");
+}
+
+#[test]
+fn files_from_windows_are_read() {
+    let saved = |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let cfg = "INIT Init \\* größer\nNEXT Step\n(* CHECK_DEADLOCK TRUE *)\nCHECK_DEADLOCK\nFALSE\n";
+    let report =
+        check(&saved(&with_line("Step == /\\ x = 0\n        /\\ Next")), &saved(cfg)).expect("a verdict");
+    assert_eq!((in_words(&report), report.checks_deadlock), ("2 states".into(), false));
+}
+
+#[test]
+fn a_missing_cfg_is_told_with_those_that_are_there() {
+    let said = |module: &str, cfg| Module::find(&specs().join(module), cfg).expect_err(module).to_string();
+    assert!(
+        said("Clock.tla", None).contains("there is no Clock.cfg; name one with --cfg: Bit.small.cfg, Clock.")
+    );
+    assert!(said("Clock.tla", Some("huge")).contains("there is no cfg huge"));
+    assert!(said("Nowhere.tla", None).contains("there is no such file"));
+}
+
+/// The engine's own reader would compute `(-n)^2`, and end `Nat` at 100.
+#[test]
+fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
+    let shelf = scratch();
+    let spec = "---- MODULE OwnTrace ----\nEXTENDS Integers\nCONSTANT Trace\nVARIABLE l\nInit == l = 1\n\
+                Next == l' = l + 1 /\\ Trace[l].n \\in Nat /\\ Trace[l].square = -Trace[l].n^2\n====";
+    shelf.write("own/OwnTrace.tla", spec).expect("it can be written");
+    shelf.write("own/OwnTrace.follow.cfg", "INIT Init NEXT Next").expect("it can be written");
+    let followed = |square: i64| {
+        follow(&shelf, "own/Own", &[], &[json!({"action": "A", "node": "n1", "n": 200, "square": square})])
+    };
+    assert!(matches!(followed(-40_000), Ok(Followed::Accepted { .. })), "{:?}", followed(-40_000));
+    assert!(matches!(followed(40_000), Ok(Followed::Rejected(_))), "{:?}", followed(40_000));
+}
+
+/// The specs of this crate skip the translation, so both readers have to agree on them.
+#[test]
+fn an_edited_copy_of_a_spec_has_the_same_states() {
+    let shelf = Shelf::unpack().expect("a temporary folder");
+    for cfg in ["atomic-commit/MCTwoPhase.small", "paxos/MCConsensus.live", "paxos/MCVoting.small"] {
+        let (model, file) = (shelf.model(cfg).expect("it is on the list"), format!("{cfg}.cfg"));
+        assert!(shelf.is_built_in(cfg));
+        shelf.write(&file, &(shelf.read(&file).expect("it is there") + "\n")).expect("it can be written");
+        assert!(!shelf.is_built_in(cfg));
+        assert_eq!(model.compare(&Engine::TlaChecker.run(&shelf, model).expect(cfg)), Ok(()));
+    }
+}
