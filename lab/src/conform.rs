@@ -7,6 +7,7 @@ use synod_protocol::{Answer, Caller, ConfigOf, Effect, Event, Input, Node, NodeI
 use crate::simulated::Simulated;
 
 pub mod actions;
+pub mod drawn;
 pub mod recorded;
 pub(crate) mod audit;
 pub use audit::{Context, Judge};
@@ -16,7 +17,7 @@ mod synchrony;
 
 /// An algorithm whose runs are held to a TLA+ spec.
 pub trait Conforms: Simulated {
-    /// The spec, below `tla/`: `raft/Raft`. Then `raft/RaftTrace.tla` follows a run of it, with
+    /// The spec, below `tla/` or in a project of its own: `raft/Raft`. Then `raft/RaftTrace.tla` follows a run of it, with
     /// `raft/RaftTrace.follow.cfg`, and `raft/MCRaft.….cfg` are its models.
     const SPEC: &'static str;
 

@@ -37,12 +37,18 @@ pub(crate) struct NewArgs {
 }
 
 /// The project that `synod new register` writes. The tests of the crate `synod` compile and run these very files.
-const FILES: [(&str, &str); 5] = [
+const FILES: [(&str, &str); 11] = [
     ("Cargo.toml", include_str!("../../template/manifest.toml")),
     (".gitignore", include_str!("../../template/gitignore")),
     ("src/lib.rs", include_str!("../../template/src/lib.rs")),
     ("src/main.rs", include_str!("../../template/src/main.rs")),
     ("tests/faults.rs", include_str!("../../template/tests/faults.rs")),
+    ("src/spec.rs", include_str!("../../template/src/spec.rs")),
+    ("tests/spec.rs", include_str!("../../template/tests/spec.rs")),
+    ("spec/Register.tla", include_str!("../../template/spec/Register.tla")),
+    ("spec/Register.cfg", include_str!("../../template/spec/Register.cfg")),
+    ("spec/RegisterTrace.tla", include_str!("../../template/spec/RegisterTrace.tla")),
+    ("spec/RegisterTrace.follow.cfg", include_str!("../../template/spec/RegisterTrace.follow.cfg")),
 ];
 
 /// How the template names the library.
@@ -81,6 +87,7 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
 
 Next:  cd {0}
        cargo test
+       cargo test --features spec                                     against the TLA+ spec in spec/
        cargo run --features program -- run {name}
        cargo run --features program,synod/nodes -- cluster {name}     as real processes
 
@@ -138,7 +145,7 @@ fn write(folder: &Path, name: &str, dependency: &str) -> io::Result<()> {
         for (file, _) in FILES {
             let _ = fs::remove_file(folder.join(file));
         }
-        for made in ["src", "tests"] {
+        for made in ["spec", "src", "tests"] {
             let _ = fs::remove_dir(folder.join(made));
         }
     })

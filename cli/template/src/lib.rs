@@ -6,6 +6,9 @@ use std::{collections::BTreeMap, time::Duration};
 use serde::{Deserialize, Serialize};
 use synod::{Draws, Op, Output, Promise, Simulated, Tolerance, protocol::*};
 
+#[cfg(feature = "spec")]
+mod spec;
+
 /// What clients ask. The answer is what the register holds then.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Ask {

@@ -15,7 +15,10 @@ fn a_project_is_written_under_its_own_name() {
     let template = |file: &str| {
         fs::read_to_string(Path::new(CHECKOUT).join("cli/template").join(file)).expect("it is there")
     };
-    assert_eq!(read("src/lib.rs"), template("src/lib.rs"));
+    for file in ["src/lib.rs", "src/spec.rs", "spec/Register.tla", "spec/RegisterTrace.follow.cfg"] {
+        assert_eq!(read(file), template(file));
+    }
+    assert!(read("tests/spec.rs").contains("use my_register::Register;"), "{}", read("tests/spec.rs"));
     assert_eq!(
         read("tests/faults.rs"),
         template("tests/faults.rs").replace("use register::", "use my_register::")

@@ -8,6 +8,12 @@ pub use algorithm::*;
 #[path = "../../../cli/template/tests/faults.rs"]
 mod faults;
 
+#[cfg(feature = "spec")]
+#[path = "../../../cli/template/tests/spec.rs"]
+mod spec;
+#[cfg(feature = "spec")]
+mod validated;
+
 // Algorithms, and what is wrong with them.
 mod abd;
 mod fenced;

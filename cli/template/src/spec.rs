@@ -1,0 +1,31 @@
+//! Says which actions of `spec/Register.tla` each step of a node is.
+use serde_json::{Value as Json, json};
+use synod::{
+    conform::{Conforms, Done},
+    protocol::{Answer, Effect},
+};
+
+use super::{PRIMARY, Register, Server};
+
+impl Conforms for Register {
+    /// `spec/RegisterTrace.tla` follows the runs, with `spec/RegisterTrace.follow.cfg`.
+    const SPEC: &'static str = "spec/Register";
+
+    fn actions(done: &Done<'_, Server>) -> Vec<(usize, Json)> {
+        let action = |effect: &Effect<Server>| match effect {
+            Effect::Persist(new) if done.node == PRIMARY => {
+                Some(json!({ "action": "Put", "value": new.value.unwrap_or(0) }))
+            }
+            Effect::Persist(new) => Some(json!({ "action": "Store", "version": new.version })),
+            Effect::Reply(_, Answer::Done(value)) => {
+                Some(json!({ "action": "Answer", "value": value.unwrap_or(0) }))
+            }
+            _ => None,
+        };
+        done.effects.iter().enumerate().filter_map(|(place, effect)| Some((place, action(effect)?))).collect()
+    }
+
+    fn post((version, value): &(u64, Option<i64>)) -> Json {
+        json!({ "version": version, "value": value.unwrap_or(0) })
+    }
+}

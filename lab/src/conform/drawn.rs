@@ -1,0 +1,27 @@
+//! The run that a sweep draws from a seed, as actions of the spec.
+use synod_simulator::ConfigError;
+
+use super::{Conforms, actions::Actions, recorded::Recorded};
+use crate::{
+    Subject,
+    draw::{Overrides, draw},
+    simulate,
+};
+
+/// Runs the cluster and the faults of this seed. The nodes have their usual settings, which are those that a trace spec knows.
+///
+/// # Errors
+/// The algorithm's description makes no sense for this cluster.
+pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> {
+    let config = draw(&const { Subject::of::<A>() }, seed, A::FAULTS, &Overrides::default());
+    let (nodes, node) = (config.nodes, A::config(config.nodes));
+    let mut actions = Actions::<A>::of(&node);
+    simulate::<A>(&config, node.clone(), &mut actions)?;
+    let actions = actions.finish();
+    Ok(Recorded {
+        nodes,
+        constants: A::constants_of_run(&node, nodes, &actions),
+        actions,
+        left_out_from: None,
+    })
+}
