@@ -78,10 +78,10 @@ def mistakes(model: Model, built_in: Result, tlc: Result) -> list[str]:
     for name, result in (("the built-in engine", built_in), ("TLC", tlc)):
         if model.verdict and result.outcome in VERDICTS and result.outcome != model.verdict:
             found.append(f"{name} contradicts the manifest")
-    if built_in.outcome in VERDICTS and tlc.outcome not in ("timeout", "defect"):
-        # A manifest may come from a newer TLC, which reads what this one cannot.
-        if built_in.outcome != tlc.outcome and (tlc.outcome in VERDICTS or not model.verdict):
-            found.append("the verdicts differ")
+    # A manifest may come from a newer TLC, which reads what this one cannot.
+    is_settled = tlc.outcome in VERDICTS or (tlc.outcome == "no verdict" and not model.verdict)
+    if is_settled and built_in.outcome in VERDICTS and built_in.outcome != tlc.outcome:
+        found.append("the verdicts differ")
     if built_in.outcome == "holds" and {tlc.states, model.states} - {None, built_in.states}:
         found.append("the numbers of states differ")
     return found

@@ -232,6 +232,14 @@ impl Shelf {
     }
 }
 
+/// Whether this line of a file stands unchanged in the spec of the same folder and name that this program was built with.
+pub(crate) fn is_packed_line(file: &Path, line: usize) -> bool {
+    let whole = std::path::absolute(file).unwrap_or_default();
+    let Some((_, packed)) = PACKED.iter().find(|(name, _)| whole.ends_with(name)) else { return false };
+    let text = fs::read_to_string(file).unwrap_or_default();
+    text.lines().nth(line - 1).is_some_and(|line| packed.lines().any(|same| same == line))
+}
+
 impl Drop for Shelf {
     fn drop(&mut self) {
         if self.is_temporary {

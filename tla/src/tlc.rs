@@ -41,8 +41,15 @@ pub(crate) fn run_and_listen(shelf: &Shelf, model: &Model) -> Result<(Outcome, S
 
 /// Checks a module of the user's.
 pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, TlaError> {
-    let bad =
-        |why| TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}") };
+    let bad = |why: String| {
+        let is_missing = why.contains("Cannot find source file");
+        let remedy = if is_missing {
+            "\nPut the module beside the spec, or its jar or folder into CLASSPATH"
+        } else {
+            ""
+        };
+        TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}{remedy}") }
+    };
     Ok(once(module, checks_deadlock, true)?.map_err(bad)?.0)
 }
 

@@ -37,6 +37,12 @@ pub struct Refusal {
 }
 
 impl Place {
+    /// Whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, and no
+    /// verdict depends on the order of a `CHOOSE` in them. So these two cautious refusals do not apply there.
+    fn is_confirmed(&self) -> bool {
+        crate::shelf::is_packed_line(Path::new(&*self.file), self.line)
+    }
+
     pub(crate) fn refuse(&self, construct: impl Into<String>) -> Refusal {
         Refusal { file: self.file.to_string(), line: self.line, construct: construct.into() }
     }

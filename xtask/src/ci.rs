@@ -89,7 +89,7 @@ fn scripts() -> Result<()> {
 }
 
 fn clippy() -> Result<()> {
-    let features = "synod-cli/spec,synod-cli/nodes,synod-teaching/grading-tests";
+    let features = "synod/spec,synod-cli/spec,synod-cli/nodes,synod-teaching/grading-tests";
     must_hold(&mut cargo(&format!(
         "clippy --locked --workspace --all-targets --features {features} -- -D warnings"
     )))

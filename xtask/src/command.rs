@@ -75,7 +75,8 @@ pub(crate) fn target() -> Result<PathBuf> {
 
 /// All tests. Every step that needs an unoptimised program takes it from this one build: for other packages, or without this
 /// feature, cargo would choose other features for third-party crates, and compile most crates again.
-pub(crate) const TESTS: &str = "test --locked --workspace --features synod-cli/spec,synod-cli/nodes";
+pub(crate) const TESTS: &str =
+    "test --locked --workspace --features synod/spec,synod-cli/spec,synod-cli/nodes";
 
 /// A program that is built with the tests: `synod`, `tlc`.
 pub(crate) fn built_for_tests(program: &str) -> Result<PathBuf> {

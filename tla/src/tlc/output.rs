@@ -21,7 +21,9 @@ const BACK_TO_STATE: u32 = 2122;
 const DEADLOCK: u32 = 2114;
 const ASSUMPTION_FALSE: u32 = 2104;
 const ASSERTION_FAILED: u32 = 2132;
-/// This message lists the expressions around a failed `Assert`.
+/// The message after this one says what the exception was.
+const EXCEPTION: u32 = 1000;
+/// This message lists the expressions around one that failed, with their places.
 const NESTED_EXPRESSIONS: u32 = 2103;
 /// Messages that announce the counterexample. They are no verdict themselves.
 const BEHAVIOUR_FOLLOWS: [u32; 2] = [2121, 2264];
@@ -55,7 +57,8 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
     let mut story = Vec::new();
     let (mut distinct, mut depth, mut success) = (None, None, false);
     let (mut warnings, mut repeats_from) = (Vec::new(), None);
-    for message in &messages {
+    let has_failed_assertion = messages.iter().any(|message| message.code == ASSERTION_FAILED);
+    for (place, message) in messages.iter().enumerate() {
         // If an initial state is the counterexample, it is part of the message.
         if let Some((_, state)) = message.text.split_once(" by the initial state:") {
             story.push(moment(state));
@@ -82,7 +85,7 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
                     message.text.trim().lines().last().unwrap_or_default()
                 )));
             }
-            NESTED_EXPRESSIONS if violated.is_some() => {}
+            EXCEPTION | NESTED_EXPRESSIONS if has_failed_assertion => {}
             STUTTERING => repeats_from = Some(story.len()),
             BACK_TO_STATE => {
                 repeats_from =
@@ -94,7 +97,12 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
             STATISTICS => distinct = number_before(message.text, " distinct states"),
             DEPTH => depth = number_before(message.text, "."),
             _ if [ERROR, BUG].contains(&message.class) => {
-                return Err(format!("{} {}", message.text.trim(), complaints(output)).trim().to_owned());
+                let is_wrapped = message.code == EXCEPTION && message.text.trim_end().ends_with(':');
+                let cause = messages.get(place + 1).filter(|_| is_wrapped);
+                let places = messages[place + 1..].iter().filter(|it| it.code == NESTED_EXPRESSIONS).take(1);
+                let texts: Vec<_> =
+                    [message].into_iter().chain(cause).chain(places).map(|it| it.text.trim()).collect();
+                return Err(format!("{} {}", texts.join("\n"), complaints(output)).trim().to_owned());
             }
             code if message.class == WARNING => {
                 if let Some((_, why)) = SPOILS_THE_VERDICT.iter().find(|(spoils, _)| *spoils == code) {
@@ -246,6 +254,21 @@ mod tests {
             let Verdict::Violated(violation) = found else { panic!("{text}: {found:?}") };
             assert_eq!(violation.property.as_deref(), said, "{text}");
         }
+    }
+
+    #[test]
+    fn an_exception_is_a_violation_only_if_an_assertion_failed() {
+        let thrown = |code, text| {
+            let cause = format!("TLC threw an unexpected exception.\n: {}", message(code, 0, text));
+            let output = message(EXCEPTION, ERROR, &cause)
+                + &message(NESTED_EXPRESSIONS, ERROR, "0. Line 5, column 9");
+            read(&output, &unknown).map(|report| report.outcome.verdict)
+        };
+        let property = Some("the Assert \"too big\"".into());
+        let failed = thrown(ASSERTION_FAILED, "The second argument was:\n\"too big\"");
+        assert_eq!(failed, Ok(Verdict::Violated(Violation { property, story: Vec::new() })));
+        let error = thrown(2178, "Overflow when computing").unwrap_err();
+        assert!(error.contains("Overflow when computing") && error.contains("Line 5"), "{error}");
     }
 
     #[test]

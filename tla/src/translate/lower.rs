@@ -405,7 +405,7 @@ impl<'a> Lowering<'a> {
 
     pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), Refusal> {
         match self.kinds.unify(one, other) {
-            Err([one, other]) if self.purpose.is_model() => Err(self
+            Err([one, other]) if self.purpose.is_model() && !self.at.is_confirmed() => Err(self
                 .at
                 .refuse(format!("{one} and {other} in one place, which TLC may refuse to compare"))),
             _ => Ok(()),

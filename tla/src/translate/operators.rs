@@ -254,7 +254,7 @@ impl<'a> Lowering<'a> {
             "Head" => (&[sequence], item),
             "Tail" | "SelectSeq" => (&[sequence], sequence),
             "Append" => (&[sequence, item], sequence),
-            r"\o" => (&[sequence, sequence], sequence),
+            r"\o" => (&[key, key], key),
             "SubSeq" => (&[sequence, number, number], sequence),
             "Cardinality" => (&[set], number),
             "IsFiniteSet" => (&[set], Kind::BOOLEAN),
@@ -268,6 +268,10 @@ impl<'a> Lowering<'a> {
             let (value, kind) = self.call(*argument, &[], cx)?;
             self.unify(kind, *parameter)?;
             values.push(value);
+        }
+        // `\o` joins two sequences, or a string and a literal one.
+        if name == r"\o" && !values.iter().any(|it| matches!(it, Expr::Lit(Value::Str(_)))) {
+            self.unify(key, sequence)?;
         }
         if name == "SelectSeq" {
             let bound = self.fresh("item");

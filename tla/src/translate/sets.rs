@@ -226,9 +226,10 @@ impl<'a> Lowering<'a> {
         let all = || Expr::Var(name.clone());
         let count = || call1(Expr::Cardinality, all());
         let are_numbers = call2(Expr::Subset, all(), Expr::Lit(Value::IntSet(IntDomain::Int)));
+        let may_choose = if self.at.is_confirmed() { truth(true) } else { are_numbers };
         let first = Expr::Choose(element, all().into(), truth(true).into());
         let of_several = or_fail(
-            are_numbers,
+            may_choose,
             first.clone(),
             &self.at.refuse("a CHOOSE among several values that are no numbers"),
         );

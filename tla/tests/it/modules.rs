@@ -78,7 +78,6 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         ("Inv == TRUE /\\ TRUE \\/ TRUE", "without parentheses"),
         ("Inv == 2 * -3 < 0", "without parentheses"),
         ("Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>", "cannot evaluate"),
-        ("Inv == x' = x", "primes"),
         ("Inv == \\A x \\in {1} : TRUE", "second meaning"),
         ("Inv == TRUE  Unused == y", "`y`, which nothing defines"),
         ("Inv == Later  Later == TRUE", "`Later`"),
@@ -100,6 +99,7 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     for section in ["SYMMETRY", "VIEW", "ACTION_CONSTRAINT", "ALIAS", "POSTCONDITION"] {
         is_refused("", &format!("INIT Init NEXT Next\n{section} Init"), ("M.cfg", 2), section);
     }
+    is_refused("Inv == x' = x", "INIT Init NEXT Next\nINVARIANT Inv", ("M.cfg", 2), "primes");
     is_refused("CONSTANT N", "INIT Init NEXT Next", ("M.tla", 6), "the constant N");
     is_refused("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2), "shape");
 }

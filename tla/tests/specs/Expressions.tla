@@ -51,6 +51,7 @@ ASSUME [a, b \in 1..2 |-> a - b][2, 1] = 1 /\ [<<a, b>> \in {<<1, 2>>} |-> b][1,
 ASSUME {a + b : a \in 1..2, b \in {10}} = {11, 12} /\ {<<a, b>> \in {<<1, 2>>, <<2, 1>>} : a < b} = {<<1, 2>>}
 ASSUME [<<1, 2>> EXCEPT ![1] = @ + 1, ![1] = @ * 5] = <<10, 2>> /\ [[a |-> <<1>>] EXCEPT !.a[1] = @ + 1].a = <<2>>
 ASSUME SubSeq(<<1>>, 3, 2) = <<>> /\ SelectSeq(<<1, 2, 3>>, LAMBDA k : k # 2) = <<1, 3>> /\ Tail(<<1>>) \o <<2>> = <<2>>
+ASSUME \A word \in {"a"} : word \o "b" = "ab"
 ASSUME (CHOOSE k \in {3, -1, 2} : TRUE) = -1 /\ (CHOOSE k \in {"b", "a"} : k # "a") = "b"
 ASSUME (CASE FALSE -> 1 [] TRUE -> 2 [] TRUE -> 3) = 2 /\ (CASE FALSE -> 1 [] OTHER -> 4) = 4
 
