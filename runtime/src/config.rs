@@ -49,7 +49,7 @@ pub struct Member {
 pub struct ConfigFile {
     pub path: PathBuf,
     pub config: Config,
-    /// A node with an empty folder waits for all first members before the cluster begins.
+    /// A node with an empty folder waits for all nodes of the config before the cluster begins.
     pub begin_with_all: bool,
 }
 

@@ -1,7 +1,7 @@
 //! `begin_with_all`: a node with an empty folder takes no part until it knows that no cluster of its name exists without it.
 //!
-//! The node knows that when every first member has said that it waits too, or when a node that has begun admits it. Until then it answers
-//! each call with UNAVAILABLE, and marks the answer for peers that have the same first members.
+//! The node knows that when all other nodes say in one round that they wait too, or when a node that has begun admits it. Until then it
+//! answers each call with UNAVAILABLE, and marks the answer for peers that have the same first members.
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
@@ -70,11 +70,13 @@ impl Start<'_> {
 
     async fn greet_until_admitted(&self, started: &mut Started, tls: Option<&Tls>) -> Result<(), Error> {
         let (id, config) = (self.options.id, &self.options.config);
-        let mut missing: BTreeSet<NodeId> = self.members.ids.iter().copied().filter(|it| *it != id).collect();
         let (mut pause, mut told) = (PAUSES.0, String::new());
         loop {
             let answers = outbound::greet(config, tls, &started.greeting, PING_TIMEOUT).await?;
             started.heed(&answers)?;
+            // Spares count, because they may have become members. Earlier answers do not, because their nodes may have begun since.
+            let mut missing: BTreeSet<NodeId> =
+                config.nodes.iter().map(|it| it.id).filter(|it| *it != id).collect();
             let mut reasons = BTreeSet::new();
             for (peer, answer) in answers {
                 match answer {
@@ -88,7 +90,7 @@ impl Start<'_> {
             }
             let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             let line = format!(
-                "{id} has an empty data folder, and waits for {names}: with `begin_with_all`, a new cluster needs all its first members{}",
+                "{id} has an empty data folder, and waits for {names}: with `begin_with_all`, a new cluster needs all its nodes{}",
                 String::from_iter(reasons)
             );
             // Nodes that start together are not all up at once, which is no news.

@@ -101,3 +101,31 @@ fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_do
     }
     nodes.holds("colour", "blue");
 }
+
+#[test]
+fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_folder() {
+    let mut nodes = Nodes::new("grown-with-all", "raft", 2, "members = [1]\nspares = [2]");
+    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
+    nodes.start(&[1, 2], "");
+    nodes.is_met(1);
+    nodes.kill(&[2]);
+    nodes.lose(1);
+    nodes.spawn(1, "");
+    nodes.says(1, "waits for n2:");
+    nodes.start(&[2], "");
+    assert!(!nodes.ends(1, 2).contains("listens on"));
+}
+
+#[test]
+fn a_node_that_waits_forgets_the_answer_of_a_peer_that_has_gone() {
+    let mut nodes = Nodes::new("one-round", "raft", 3, "");
+    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
+    for id in [1, 2] {
+        nodes.spawn(id, "");
+    }
+    nodes.says(1, "waits for n3:");
+    // As far as n1 knows, n2 may now have begun a cluster with n3, whose folder was lost since.
+    nodes.kill(&[2]);
+    nodes.spawn(3, "");
+    nodes.says(1, "waits for n2:");
+}
