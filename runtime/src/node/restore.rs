@@ -4,7 +4,8 @@
 //!
 //! 1. It has another name, so its nodes and clients and those of the old cluster refuse each other.
 //! 2. Each folder keeps a digest of the data, and peers compare it. Two different logs would agree in all their terms and indexes.
-//! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before that.
+//! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before that. All folders are marked
+//!    before any is filled, because nodes without a folder could begin an empty cluster.
 use std::{fs, path::Path, sync::Arc};
 
 use serde_json::Value as Json;
@@ -52,18 +53,21 @@ pub fn restore(
     }
     let salvaged = salvage()?;
     let first_members = FirstMembers::new(config, &old.algorithm, node_config).text;
+    let mut marked = Vec::new();
     for Member { id, data, .. } in members {
         let (cluster, algorithm) = (config.name.clone(), old.algorithm.clone());
         let owner = Owner { cluster, algorithm, node: id.0, replaced_disk: None };
         let folder = Arc::new(OsFolder::open(data).map_err(Error::file(data))?);
-        let Opened { mut log, identity, .. } = Log::open(folder, &owner, SEGMENT_BYTES, &mut Unread)?;
+        let Opened { log, identity, .. } = Log::open(folder, &owner, SEGMENT_BYTES, &mut Unread)?;
         let mut meta = Meta::read(data, &identity)?;
         let (digest, first_members) = (format!("{:016x}", salvaged.digest), first_members.clone());
         let restored = Restored { digest, first_members, is_finished: false };
         meta.restored = Some(restored.clone());
         meta.stamp(identity.boots);
         meta.write()?;
-
+        marked.push((id, data, log, meta, restored));
+    }
+    for (id, data, mut log, mut meta, restored) in marked {
         let mut written = Ok(());
         let commit = &mut |frames: &[u8], records| {
             if written.is_ok() {
@@ -73,7 +77,10 @@ pub fn restore(
         (salvaged.seed)(node_config, *id, &mut FirstRecords::new(commit));
         written.and_then(|()| log.close()).map_err(|error| {
             let why = std::error::Error::source(&error).map_or(error.to_string(), ToString::to_string);
-            Error::Machine(format!("{}: {why}; empty this folder, and restore {id} again", data.display()))
+            Error::Machine(format!(
+                "{}: {why}; empty the folders from {id} on, and restore those nodes again",
+                data.display()
+            ))
         })?;
         meta.restored = Some(Restored { is_finished: true, ..restored });
         meta.write()?;

@@ -8,6 +8,7 @@ mod served;
 mod hostile;
 mod calls;
 mod health;
+mod restore;
 
 use std::{fs, path::PathBuf};
 
