@@ -85,7 +85,7 @@ pub(super) fn serve(
         )),
         _ => Ok(request),
     };
-    let backups = super::backups::service(clients.clone());
+    let backups = super::backups::service(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES);
     let kv = KvServer::new(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES);
     let admin = AdminServer::new(clients.clone()).max_decoding_message_size(MOST_REQUEST_BYTES);
     let calls = CallsServer::new(clients).max_decoding_message_size(MOST_REQUEST_BYTES);
@@ -99,7 +99,7 @@ pub(super) fn serve(
         .add_service(InterceptedService::new(Gate { service: kv, serves_guests: false }, is_meant.clone()))
         .add_service(InterceptedService::new(Gate { service: admin, serves_guests: true }, is_meant.clone()))
         .add_service(InterceptedService::new(Gate { service: calls, serves_guests: false }, is_meant))
-        .add_service(backups)
+        .add_service(Gate { service: backups, serves_guests: false })
         .add_service(health_service)
         .add_service(reflection().build_v1().map_err(unreflected)?)
         .add_service(reflection().build_v1alpha().map_err(unreflected)?);

@@ -171,11 +171,11 @@ fn clients_cannot_keep_a_peer_out_and_hear_why_they_are_refused() {
         crowd.drain(..crowd.len().saturating_sub(800));
         missing == 0
     };
-    until("a client is refused", || {
-        fill()
-            && crate::stderr(&synod(&cluster.folder, "kv get a --timeout 500ms"))
-                .contains("has 768 connections")
-    });
+    for line in ["kv get a --timeout 500ms", "admin backup all.backup --timeout 500ms"] {
+        until("a client is refused", || {
+            fill() && crate::stderr(&synod(&cluster.folder, line)).contains("has 768 connections")
+        });
+    }
     let mut second = cluster.start("--id 2");
     second.says("n1 is reached");
     first.says("n1 is ready");
