@@ -45,6 +45,8 @@ pub(super) async fn add_nodes(
     let silent = TcpListener::bind("127.0.0.1:0").map_err(&failed)?;
     let nowhere = silent.local_addr().map_err(&failed)?.to_string();
     let mut config = Config { certs: old.certs.as_ref().map(|_| "certs".into()), ..old.clone() };
+    // Without settings, all nodes of the config are its first members, which is the mistake.
+    config.settings.clear();
     for member in &mut config.nodes {
         (member.data, member.routes) = ("elsewhere".into(), Default::default());
     }
@@ -95,14 +97,18 @@ impl Added {
         Ok(Added { id, child: command.spawn()?, log })
     }
 
-    /// The node must be refused, or must say that it waits.
+    /// The node must be refused for its first members, or must say that it waits. Any other bad config has the same exit code.
     async fn complaint(&mut self) -> Option<String> {
         let began = Instant::now();
         let what = loop {
             let (end, log) = (self.child.try_wait(), fs::read_to_string(&self.log).unwrap_or_default());
             match end.ok().flatten() {
                 _ if log.contains(" listens on ") => break "takes part".to_owned(),
-                Some(status) if status.code() == Some(REFUSED) => return None,
+                Some(status)
+                    if status.code() == Some(REFUSED) && log.contains("the first members differ") =>
+                {
+                    return None;
+                }
                 Some(status) => break format!("ended ({status})"),
                 None if log.contains(" waits for ") => return None,
                 None if began.elapsed() > PATIENCE => break "neither ends nor says that it waits".to_owned(),

@@ -164,6 +164,10 @@ impl Operator<'_> {
     async fn call_as_a_stranger(&mut self) -> Result<Option<String>, Error> {
         let mut connections = Connections::new(&Config { name: "another".into(), ..self.config.clone() })?;
         if self.config.certs.is_some() {
+            // A cluster that is down would refuse anybody.
+            if self.connections.statuses().await.iter().all(Result::is_err) {
+                return Ok(None);
+            }
             // The names in the certificates keep this client from even reaching a node.
             let is_reached = connections.statuses().await.iter().any(Result::is_ok);
             self.report
@@ -174,7 +178,7 @@ impl Operator<'_> {
                 (Session { client: u32::MAX >> 1, number: 1 }, Operation::Call("stranger".into()));
             match connections.call(session, &call, tokio::time::Instant::now() + PATIENCE / 6).await {
                 Err(CallError::Refused(why)) if why.contains("another cluster") => {}
-                Err(CallError::Unknown(_)) => return Ok(None),
+                Err(CallError::Unknown(_) | CallError::Unreachable(_)) => return Ok(None),
                 _ => self.report.missing.push("a client of another cluster is served".into()),
             }
         }
