@@ -1,5 +1,6 @@
 //! What a crash leaves, and the only way to change it.
-use core::ops::Deref;
+use alloc::{sync::Arc, vec::Vec};
+use core::{any::Any, ops::Deref};
 
 use crate::{Data, Effects, Never, Node};
 
@@ -12,7 +13,22 @@ pub trait Durable: Data + Default {
     /// One atomic change. A crash keeps it whole or not at all.
     type Record: Data;
     fn apply(&mut self, record: &Self::Record);
+
+    /// Does what [`apply`](Durable::apply) does, and returns what the record has replaced if that may take long to free.
+    fn apply_without_freeing(&mut self, record: &Self::Record) -> Option<Garbage> {
+        self.apply(record);
+        None
+    }
+
+    /// Splits a large state into a small one and the records that lead from there to this one. A store can then write and read its
+    /// checkpoint record by record. `None`: the state is written whole.
+    fn split(&self) -> Option<(Self, Vec<Self::Record>)> {
+        None
+    }
 }
+
+/// A value that nobody needs any more. A harness may free it on another thread.
+pub type Garbage = Arc<dyn Any + Send + Sync>;
 
 /// A node that keeps nothing over a crash.
 impl Durable for () {
@@ -45,7 +61,9 @@ impl<D: Durable> Stable<D> {
     where
         N: Node<Durable = D, Record = D::Record>,
     {
-        self.0.apply(&record);
+        if let Some(replaced) = self.0.apply_without_freeing(&record) {
+            out.discard(replaced);
+        }
         out.persist(record);
     }
 }

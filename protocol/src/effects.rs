@@ -4,7 +4,7 @@ use core::{ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Answer, Caller, Event, Node, NodeId, Time};
+use crate::{Answer, Caller, Event, Garbage, Node, NodeId, Time};
 
 /// What a node is handed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -40,6 +40,7 @@ pub struct Effects<N: Node> {
     list: Vec<Effect<N>>,
     /// The places in the list of the sends that wait for no record, in ascending order.
     early: Vec<usize>,
+    garbage: Vec<Garbage>,
     disk: u64,
     now: Time,
     clock_was_read: bool,
@@ -47,7 +48,14 @@ pub struct Effects<N: Node> {
 
 impl<N: Node> Default for Effects<N> {
     fn default() -> Self {
-        Effects { list: Vec::new(), early: Vec::new(), disk: 0, now: Time::ZERO, clock_was_read: false }
+        Effects {
+            list: Vec::new(),
+            early: Vec::new(),
+            garbage: Vec::new(),
+            disk: 0,
+            now: Time::ZERO,
+            clock_was_read: false,
+        }
     }
 }
 
@@ -105,6 +113,11 @@ impl<N: Node> Effects<N> {
         self.push(|| Effect::Event(event));
     }
 
+    /// Leaves it to the harness to free something large, which would hold up this step. This is no effect: nobody can observe it.
+    pub fn discard(&mut self, garbage: Garbage) {
+        self.garbage.push(garbage);
+    }
+
     /// Made at its place in the list: an effect that is made elsewhere, piece by piece, and then moved in whole, keeps the
     /// processor waiting for its pieces.
     #[inline(always)]
@@ -148,6 +161,7 @@ impl<N: Node> Effects<N> {
         let mut inner = Effects { disk: self.disk, now: self.now, ..Effects::default() };
         let result = run(&mut inner);
         self.clock_was_read |= inner.clock_was_read;
+        self.garbage.append(&mut inner.garbage);
         for effect in inner.list {
             translate(effect, self);
         }
@@ -161,6 +175,9 @@ impl<N: Node> Effects<N> {
     pub fn begin(&mut self, now: Time) {
         self.list.clear();
         self.early.clear();
+        if !self.garbage.is_empty() {
+            self.garbage.clear();
+        }
         self.now = now;
         self.clock_was_read = false;
     }
@@ -213,6 +230,11 @@ impl<N: Node> Effects<N> {
     /// Says whether the effect at this place of the list is a send that need not wait for records.
     pub fn is_early(&self, place: usize) -> bool {
         self.early.binary_search(&place).is_ok()
+    }
+
+    /// Takes what the step has [discarded](Effects::discard). Otherwise the next step frees it.
+    pub fn take_garbage(&mut self) -> Vec<Garbage> {
+        core::mem::take(&mut self.garbage)
     }
 
     /// Sets what [`disk`](Effects::disk) tells the node that boots next.

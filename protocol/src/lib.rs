@@ -85,7 +85,7 @@ mod time;
 pub use time::Time;
 
 mod durable;
-pub use durable::{Durable, Stable};
+pub use durable::{Durable, Garbage, Stable};
 
 mod node;
 pub use node::{Event, Message, Node};
@@ -100,6 +100,9 @@ mod state_machine;
 pub use state_machine::StateMachine;
 mod replicated;
 pub use replicated::{Image, Replicated, Seen};
+
+mod piece;
+pub use piece::fill_piece;
 
 mod quorum;
 pub use quorum::{Quorum, majority};

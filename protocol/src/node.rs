@@ -96,6 +96,19 @@ pub trait Node: Value + Sized {
         Self::boot(id, config, durable.clone(), out)
     }
 
+    /// Returns a short record that a harness may write in place of a long one, because [`expanded`](Node::expanded) can compute the
+    /// long one from the records before it. A snapshot of the node's own log is such a record.
+    fn shortened(record: &Self::Record) -> Option<Self::Record> {
+        let _ = record;
+        None
+    }
+
+    /// Undoes [`shortened`](Node::shortened), and returns any other record as it is. `durable` is the fold of the records before.
+    fn expanded(durable: &Self::Durable, record: Self::Record) -> Self::Record {
+        let _ = durable;
+        record
+    }
+
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>);
     /// The timer is no longer armed when this is called.
     fn on_timer(&mut self, timer: Self::Timer, out: &mut Effects<Self>);

@@ -3,7 +3,7 @@
 //! It depends on nothing but the state machine, so all algorithms that replicate one share it. When a call may be
 //! applied, and who answers it, is up to each of them.
 use alloc::collections::{BTreeMap, btree_map::Entry};
-use core::cmp::Ordering;
+use core::{cmp::Ordering, ops::Bound};
 
 use serde::{Deserialize, Serialize};
 
@@ -99,6 +99,25 @@ impl<S: StateMachine> Replicated<S> {
     /// Drops a session. The caller has to refuse that client from now on, or one of its calls could take effect twice.
     pub fn forget(&mut self, client: ClientId) {
         self.sessions.remove(&client);
+    }
+
+    /// The sessions of the clients after this one, each with the number and the result of its latest call.
+    pub fn sessions_after(
+        &self,
+        client: Option<ClientId>,
+    ) -> impl Iterator<Item = (ClientId, u64, &S::Output)> {
+        let later = self.sessions.range((client.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        later.map(|(client, session)| (*client, session.number, &session.output))
+    }
+
+    /// Takes a session of [`sessions_after`](Replicated::sessions_after), for a copy that is made in pieces.
+    pub fn rebuild_session(&mut self, client: ClientId, number: u64, output: S::Output) {
+        self.sessions.insert(client, Session { number, output });
+    }
+
+    /// Takes a command of [`StateMachine::commands_after`], for a copy that is made in pieces.
+    pub fn rebuild(&mut self, command: &S::Command) {
+        self.state_machine.rebuild(command);
     }
 
     pub fn image(&self) -> Image<S> {

@@ -29,4 +29,24 @@ pub trait StateMachine: Data + Default {
     fn snapshot(&self) -> Self::Snapshot;
     /// `restore(&s.snapshot()) == s`.
     fn restore(snapshot: &Self::Snapshot) -> Self;
+
+    /// About how many bytes the state holds. Equal states give equal answers, at once.
+    ///
+    /// A state machine that answers `Some` can be copied in pieces, so that a large state stops no server. It must also implement
+    /// [`commands_after`](StateMachine::commands_after), and its `clone` must be cheap: the copy should share its data.
+    fn size(&self) -> Option<usize> {
+        None
+    }
+
+    /// Lists the commands that [`rebuild`](StateMachine::rebuild) this state from `default()`, such as one put for each key. The
+    /// list goes on after `previous`, which is one of them. Equal states give equal lists.
+    fn commands_after(&self, previous: Option<&Self::Command>) -> impl Iterator<Item = Self::Command> {
+        let _ = previous;
+        core::iter::empty()
+    }
+
+    /// Takes the next command of [`commands_after`](StateMachine::commands_after). Override this if `apply` may refuse one.
+    fn rebuild(&mut self, command: &Self::Command) {
+        self.apply(command);
+    }
 }
