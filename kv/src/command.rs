@@ -1,7 +1,7 @@
 //! What clients ask of the store, and what it answers.
 //!
 //! Logs know a variant by its position, so new variants go at the end.
-use alloc::{boxed::Box, string::String, vec::Vec};
+use alloc::{boxed::Box, string::String, sync::Arc, vec::Vec};
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -70,6 +70,12 @@ pub enum Command {
         #[serde(default)]
         limit: u32,
     },
+    /// One entry of a snapshot in pieces. It shares its value and its name with the store. From a client, it is a put.
+    Load {
+        key: Key,
+        value: Arc<Value>,
+        name: Option<Arc<str>>,
+    },
 }
 
 /// What [`Command::Named`] does to its key.
@@ -99,7 +105,8 @@ impl Command {
             | Command::Put { key, .. }
             | Command::Delete { key }
             | Command::Append { key, .. }
-            | Command::Cas { key, .. } => *key,
+            | Command::Cas { key, .. }
+            | Command::Load { key, .. } => *key,
             Command::Named { name, .. } => name.key(),
             Command::List { .. } => Key::MAX,
         }
@@ -114,6 +121,7 @@ impl fmt::Display for Command {
             Command::Delete { key } => write!(f, "delete {key}"),
             Command::Append { key, text } => write!(f, "append {key} {text:?}"),
             Command::Cas { key, from, to } => write!(f, "cas {key} {from} {to}"),
+            Command::Load { key, value, .. } => write!(f, "load {key} {value}"),
             Command::Named { name, op } => match &**op {
                 Op::Get => write!(f, "get {name:?}"),
                 Op::Put(value) => write!(f, "put {name:?} {value}"),

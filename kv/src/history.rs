@@ -35,6 +35,7 @@ fn op_of(command: &Command) -> Option<lin::Op> {
     Some(match command {
         Command::Get { .. } => lin::Op::Get,
         Command::Put { value, .. } => lin::Op::Put(value_of(value)),
+        Command::Load { value, .. } => lin::Op::Put(value_of(value)),
         Command::Delete { .. } => lin::Op::Delete,
         Command::Append { text, .. } => lin::Op::Append(text.as_str().into()),
         Command::Cas { from, to, .. } => lin::Op::cas(value_of(from), value_of(to)),

@@ -2,7 +2,7 @@
 use alloc::{sync::Arc, vec, vec::Vec};
 
 /// A page splits at this many entries. A copy of the map costs a pointer for each page, and the first write to a shared page copies it.
-const MOST_ENTRIES: usize = 256;
+const MOST_ENTRIES: usize = 128;
 
 /// Keys ascend within and across pages, and no page is empty.
 #[derive(Clone)]

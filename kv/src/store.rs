@@ -207,6 +207,7 @@ impl StateMachine for Store {
         let (name, write) = match command {
             Command::Get { .. } | Command::List { .. } => return self.query(command),
             Command::Put { value, .. } => (None, Write::Put(value)),
+            Command::Load { value, .. } => (None, Write::Put(value)),
             Command::Delete { .. } => (None, Write::Delete),
             Command::Append { text, .. } => (None, Write::Append(text)),
             Command::Cas { from, to, .. } => (None, Write::Cas(Some(from), to)),
@@ -251,6 +252,32 @@ impl StateMachine for Store {
 
     fn restore(snapshot: &Frozen) -> Store {
         snapshot.0.clone()
+    }
+
+    fn size(&self) -> Option<usize> {
+        Some(usize::try_from(self.bytes).unwrap_or(usize::MAX))
+    }
+
+    fn commands_after(&self, previous: Option<&Command>) -> impl Iterator<Item = Command> {
+        let previous = previous.map(Command::key);
+        self.map.skipping(move |key| Some(*key) <= previous).map(|(key, entry)| {
+            let value = match &entry.value {
+                Held::Number(number) => Arc::new(number.clone()),
+                Held::Text(text) => text.clone(),
+            };
+            Command::Load { key: *key, value, name: entry.name.clone() }
+        })
+    }
+
+    /// No limit applies, because a store from before the limits may be above them.
+    fn rebuild(&mut self, command: &Command) {
+        let Command::Load { key, value, name } = command else { return };
+        let value = match **value {
+            Value::Number(number) => Held::Number(Value::Number(number)),
+            Value::Text(_) => Held::Text(value.clone()),
+        };
+        self.delete(*key);
+        self.add(*key, Entry { value, name: name.clone().filter(|_| *key >= FIRST_HASH) });
     }
 }
 

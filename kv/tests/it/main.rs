@@ -47,7 +47,9 @@ fn apply_plainly(map: &mut BTreeMap<u64, String>, command: &Command) -> String {
             }
             holds.to_string()
         }
-        Command::Named { .. } | Command::List { .. } => unreachable!("the workload has numbers as keys"),
+        Command::Named { .. } | Command::List { .. } | Command::Load { .. } => {
+            unreachable!("the workload has numbers as keys")
+        }
     }
 }
 

@@ -26,7 +26,7 @@ pub fn written(command: &Command) -> String {
         Command::Delete { .. } => format!("delete {key}"),
         Command::Append { text, .. } => format!("{key}+={text}"),
         Command::Cas { from, to, .. } => format!("cas {key} {from} {to}"),
-        Command::Named { .. } | Command::List { .. } => command.to_string(),
+        Command::Named { .. } | Command::List { .. } | Command::Load { .. } => command.to_string(),
     }
 }
 
