@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Effects, NodeId, Shared, StateMachine};
 
 use crate::{
-    Body, Index, Outcome, RaftEvent, Record, Server, Snapshot, SnapshotHead, SnapshotRefusal, Term,
-    node::Role,
+    Body, Index, Outcome, RaftEvent, Record, Server, Snapshot, SnapshotHead, SnapshotPiece, SnapshotRefusal,
+    Term, node::Role,
 };
 
 /// A part of a snapshot's state.
@@ -27,12 +27,9 @@ impl Chunk {
         self.offset.saturating_add(self.data.len())
     }
 
-    /// Could a leader of this term have sent it? No log comes near the last index.
+    /// Could a leader of this term have sent it?
     fn makes_sense(&self, term: Term) -> bool {
-        (Term(1)..=term).contains(&self.head.last.last_log_term)
-            && self.head.last.last_log_index < Index(u64::MAX / 2)
-            && self.end() <= self.head.bytes
-            && self.head.members.make_sense()
+        self.head.makes_sense(term) && self.end() <= self.head.bytes
     }
 }
 
@@ -61,8 +58,11 @@ impl<S: StateMachine> Server<S> {
             Sending { snapshot: latest.clone(), sent: 0, is_in_doubt: false }
         });
         sending.is_in_doubt = true;
-        let chunk = sending.chunk(sending.sent, 0);
-        self.send_chunk(follower, chunk, out);
+        let question = match sending.snapshot.is_in_pieces() {
+            true => Body::InstallPiece(SnapshotPiece::question(sending.snapshot.head.clone(), sending.sent)),
+            false => Body::InstallSnapshot(sending.chunk(sending.sent, 0)),
+        };
+        self.send_chunk(follower, question, out);
     }
 
     /// The follower has `received` bytes, after a chunk that ended at `end`.
@@ -85,17 +85,22 @@ impl<S: StateMachine> Server<S> {
         if !is_latest || (received < end && !sending.is_in_doubt) {
             return;
         }
-        if received >= sending.snapshot.state.len() || !sending.snapshot.state.is_char_boundary(received) {
+        let state = &sending.snapshot.state;
+        let (sent, next) = if let Some(piece) = self.large.piece(&self.persistent.log, index, received) {
+            (piece.end, Body::InstallPiece(piece.clone()))
+        } else if received < state.len() && state.is_char_boundary(received) {
+            let chunk = sending.chunk(received, self.settings.max_bytes_per_message.unwrap_or(usize::MAX));
+            (chunk.end(), Body::InstallSnapshot(chunk))
+        } else {
             return out.note(RaftEvent::IgnoredNonsense { from });
-        }
-        let chunk = sending.chunk(received, self.settings.max_bytes_per_message.unwrap_or(usize::MAX));
-        (sending.sent, sending.is_in_doubt) = (chunk.end(), false);
-        self.send_chunk(from, chunk, out);
+        };
+        (sending.sent, sending.is_in_doubt) = (sent, false);
+        self.send_chunk(from, next, out);
     }
 
     /// Spec: RaftSnapshots!SendSnapshot · §7
-    fn send_chunk(&self, follower: NodeId, chunk: Chunk, out: &mut Effects<Self>) {
-        self.send_as_leader(follower, Body::InstallSnapshot(chunk), out);
+    fn send_chunk(&self, follower: NodeId, chunk: Body<S::Command>, out: &mut Effects<Self>) {
+        self.send_as_leader(follower, chunk, out);
     }
 }
 

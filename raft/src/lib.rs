@@ -61,8 +61,7 @@
 //!
 //! # What is left out
 //!
-//! Witnesses, priorities in elections, and forwarding of writes. The state is held in memory, and a snapshot is written or read
-//! in one step.
+//! Witnesses, priorities in elections, and forwarding of writes. The state is held in memory.
 #![no_std]
 extern crate alloc;
 
@@ -110,6 +109,11 @@ pub use snapshot::{Snapshot, SnapshotHead};
 
 mod install;
 pub use install::Chunk;
+
+mod pieces;
+pub use pieces::{PieceContent, SnapshotPiece};
+
+mod large_state;
 
 mod members;
 pub use members::Members;

@@ -7,7 +7,7 @@ use synod_protocol::Data;
 use crate::{Entry, Index, Term, message::LastLog};
 
 mod compacted;
-use compacted::Compacted;
+use compacted::{Compacted, Pieces};
 
 /// Entries 1, 2, … in order. Those up to [`base`](Log::base) are committed, and were dropped for a snapshot.
 ///
@@ -24,12 +24,19 @@ pub struct Log<C> {
     base: LastLog,
     #[serde(default)]
     compacted: Compacted,
+    #[serde(default = "Pieces::default")]
+    pieces: Pieces<C>,
 }
 
 /// Not derived: that would ask for `C: Default`.
 impl<C> Default for Log<C> {
     fn default() -> Self {
-        Log { entries: Vec::new(), base: LastLog::default(), compacted: Compacted::default() }
+        Log {
+            entries: Vec::new(),
+            base: LastLog::default(),
+            compacted: Compacted::default(),
+            pieces: Pieces::default(),
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Data, Message, Shared};
 
-use crate::{Chunk, Entry, Index, Term};
+use crate::{Chunk, Entry, Index, SnapshotPiece, Term};
 
 /// A message of Raft, from a server whose current term is `term`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -98,6 +98,8 @@ pub enum Body<C> {
         disk: u64,
         granted: bool,
     },
+    /// [`Body::InstallSnapshot`] for a snapshot in pieces. It has the same replies.
+    InstallPiece(SnapshotPiece<C>),
 }
 
 impl<C> Body<C> {
@@ -194,7 +196,7 @@ impl<C: Data> Message for RaftMessage<C> {
             Body::Heartbeat { .. } => "Heartbeat",
             Body::HeartbeatReply { .. } => "HeartbeatReply",
             Body::Stored { .. } => "Stored",
-            Body::InstallSnapshot(_) => "InstallSnapshot",
+            Body::InstallSnapshot(_) | Body::InstallPiece(_) => "InstallSnapshot",
             Body::InstallSnapshotReply { .. } => "InstallSnapshotReply",
             Body::TimeoutNow => "TimeoutNow",
             Body::ReadIndex { .. } => "ReadIndex",

@@ -5,8 +5,10 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Effects, Node, NodeId, Replicated, Shared, Stable, StateMachine, Time};
 
 use crate::{
-    Index, Log, Members, RaftEvent, Request, Response, RoleName, Settings, SnapshotRefusal, Status, Term,
+    Chunk, Index, Log, Members, RaftEvent, Request, Response, RoleName, Settings, SnapshotPiece,
+    SnapshotRefusal, Status, Term,
     follower_read::FollowerRead,
+    large_state::LargeState,
     message::{Body, RaftMessage},
     record::{Persistent, Record},
     replication::Leadership,
@@ -45,6 +47,7 @@ pub struct Server<S: StateMachine> {
     /// Until then a leader's lease may rest on this server.
     pub(crate) promised_until: Time,
     pub(crate) follower_reads: Vec<FollowerRead<S::Command>>,
+    pub(crate) large: LargeState<S>,
 }
 
 /// "At any given time each server is in one of three states" (§5.1); pre-vote adds one.
@@ -80,7 +83,7 @@ pub enum Timer {
     CheckQuorum,
     /// Fires at once, for the next piece of the committed entries.
     Apply,
-    /// Fires at once when a snapshot is due.
+    /// Fires at once when a snapshot is due, and again for each step of a snapshot in pieces.
     Snapshot,
     /// The deadline of new voters.
     CatchUp,
@@ -111,6 +114,7 @@ impl<S: StateMachine> Node for Server<S> {
         assert!(settings.knows(id), "{id} must be a member of its own cluster, or a spare");
         out.set_timer(Timer::Election, settings.election_timeout.clone());
         let members = Arc::new(Members::new(&settings.members, &[]));
+        let large = LargeState::at_boot(&durable.log);
         let mut server = Server {
             id,
             settings: Shared::new(settings.clone()),
@@ -128,15 +132,24 @@ impl<S: StateMachine> Node for Server<S> {
             expiry: Expiry::default(),
             promised_until: Time::ZERO,
             follower_reads: Vec::new(),
+            large,
         };
-        if let Some(snapshot) = server.log().snapshot() {
-            server
-                .restore(snapshot.read().expect("State Machine Safety: a server can read its own snapshot"));
+        if server.log().snapshot().is_some() {
+            let state = server.log().read_snapshot();
+            server.restore(state.expect("State Machine Safety: a server can read its own snapshot"));
         }
         server.adopt_members();
         server.promise_lease(out);
         server.arm_session_timeout(out);
         server
+    }
+
+    fn shortened(record: &Self::Record) -> Option<Self::Record> {
+        crate::pieces::shortened(record)
+    }
+
+    fn expanded(durable: &Self::Durable, record: Self::Record) -> Self::Record {
+        crate::pieces::expanded::<S>(&durable.log, &record).unwrap_or(record)
     }
 
     /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to
@@ -172,6 +185,7 @@ impl<S: StateMachine> Node for Server<S> {
             Body::HeartbeatReply { round } => self.on_heartbeat_reply(from, term, *round, out),
             Body::Stored { index } => self.on_stored(term, *index, out),
             Body::InstallSnapshot(chunk) => self.on_install_snapshot(from, term, chunk, out),
+            Body::InstallPiece(piece) => self.on_install_piece(from, term, piece, out),
             Body::InstallSnapshotReply { index, end, received } => {
                 self.on_install_snapshot_reply(from, term, *index, *end, *received, out);
             }
@@ -329,8 +343,10 @@ impl<S: StateMachine> Server<S> {
             _ if !self.settings.knows(from) || is_to_itself != (from == self.id) => {
                 Some(RaftEvent::IgnoredNonsense { from })
             }
-            Body::InstallSnapshot(chunk) if chunk.head.cluster != self.settings.cluster => {
-                let (index, why) = (chunk.head.last.last_log_index, SnapshotRefusal::OtherCluster);
+            Body::InstallSnapshot(Chunk { head, .. }) | Body::InstallPiece(SnapshotPiece { head, .. })
+                if head.cluster != self.settings.cluster =>
+            {
+                let (index, why) = (head.last.last_log_index, SnapshotRefusal::OtherCluster);
                 Some(RaftEvent::IgnoredSnapshot { from, index, why })
             }
             _ => None,

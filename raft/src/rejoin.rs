@@ -46,7 +46,10 @@ impl<S: StateMachine> Server<S> {
         out: &mut Effects<Self>,
     ) {
         match message.body {
-            Body::AppendEntries(_) | Body::Heartbeat { .. } | Body::InstallSnapshot(_) => {
+            Body::AppendEntries(_)
+            | Body::Heartbeat { .. }
+            | Body::InstallSnapshot(_)
+            | Body::InstallPiece(_) => {
                 out.note(RaftEvent::AskedToJoin { leader: from, disk: self.disk });
                 self.send(from, Body::Join { disk: self.disk }, out);
             }

@@ -10,8 +10,8 @@ use synod_protocol::{Names, Renamed, Shared, StateMachine};
 
 use crate::{
     Body, Chunk, Config, Entry, Payload, Persistent, RaftMessage, Record, Server, Settings, Snapshot,
-    SnapshotHead, Timer, follower_read::FollowerRead, install::Sending, node::Role, read::Reads,
-    replication::Leadership, transfer::Transfer,
+    SnapshotHead, SnapshotPiece, Timer, follower_read::FollowerRead, install::Sending, node::Role,
+    read::Reads, replication::Leadership, transfer::Transfer,
 };
 
 impl<S: StateMachine> Renamed for Server<S> {
@@ -26,6 +26,7 @@ impl<S: StateMachine> Renamed for Server<S> {
             first_members: Arc::new(self.first_members.renamed(names)),
             expiry: self.expiry.clone(),
             follower_reads: self.follower_reads.renamed(names),
+            large: self.large.renamed(names),
             ..*self
         }
     }
@@ -106,8 +107,8 @@ impl<C: Clone> Renamed for Entry<C> {
     }
 }
 
-fn all_renamed<C: Clone>(entries: &[Entry<C>], names: &Names) -> Arc<[Entry<C>]> {
-    entries.iter().map(|entry| entry.renamed(names)).collect()
+pub(crate) fn all_renamed<T: Renamed>(list: &[T], names: &Names) -> Arc<[T]> {
+    list.iter().map(|it| it.renamed(names)).collect()
 }
 
 impl Renamed for SnapshotHead {
@@ -125,6 +126,12 @@ impl Renamed for Snapshot {
 impl Renamed for Chunk {
     fn renamed(&self, names: &Names) -> Self {
         Chunk { head: Arc::new(self.head.renamed(names)), ..self.clone() }
+    }
+}
+
+impl<C: Clone> Renamed for SnapshotPiece<C> {
+    fn renamed(&self, names: &Names) -> Self {
+        SnapshotPiece { head: Arc::new(self.head.renamed(names)), ..self.clone() }
     }
 }
 
@@ -154,6 +161,15 @@ impl<C: Clone> Renamed for Record<C> {
             }
             Record::Chunk(chunk) => Record::Chunk(chunk.renamed(names)),
             Record::Admitted { .. } => self.clone(),
+            Record::Piece(piece) => Record::Piece(piece.renamed(names)),
+            Record::Pieces { pieces, base, piece_bytes } => {
+                Record::Pieces { pieces: all_renamed(pieces, names), base: *base, piece_bytes: *piece_bytes }
+            }
+            Record::OwnPieces { head, piece_bytes, base } => Record::OwnPieces {
+                head: Arc::new(head.renamed(names)),
+                piece_bytes: *piece_bytes,
+                base: *base,
+            },
         }
     }
 }
@@ -165,6 +181,7 @@ impl<C: Clone> Renamed for RaftMessage<C> {
         match &mut message.body {
             Body::AppendEntries(append) => append.entries = all_renamed(&append.entries, names),
             Body::InstallSnapshot(chunk) => *chunk = chunk.renamed(names),
+            Body::InstallPiece(piece) => *piece = piece.renamed(names),
             Body::ReadIndex { caller, .. } | Body::ReadIndexReply { caller, .. } => {
                 *caller = caller.renamed(names)
             }

@@ -11,17 +11,31 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, Effects, NodeId, Replicated, Seen, StateMachine};
 
-use crate::{Denial, Payload, RaftEvent, Server, Timer};
+use crate::{Denial, Payload, RaftEvent, Response, Server, Timer};
 
 /// The part of the replicated state that decides which sessions expire.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Expiry {
     /// The latest call of each session when sessions last expired.
-    calls: Vec<(ClientId, u64)>,
-    expired_up_to: Option<ClientId>,
+    pub(crate) calls: Vec<(ClientId, u64)>,
+    pub(crate) expired_up_to: Option<ClientId>,
 }
 
 impl Expiry {
+    /// Applies a client's command, unless its session has expired. Returns the answer, if anybody may still wait for it.
+    pub(crate) fn apply<S: StateMachine>(
+        &self,
+        replicated: &mut Replicated<S>,
+        client: ClientId,
+        number: u64,
+        command: &S::Command,
+    ) -> Option<Response<S::Output>> {
+        match self.denial(client, replicated) {
+            None => replicated.apply(client, number, command).map(Response::Output),
+            Some(denial) => Some(Response::Denied(denial)),
+        }
+    }
+
     /// Drops the idle sessions, and returns how many they were.
     pub(crate) fn expire<S: StateMachine>(&mut self, replicated: &mut Replicated<S>) -> u64 {
         let mut expired = 0;

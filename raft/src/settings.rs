@@ -45,7 +45,7 @@ pub struct Settings {
 
     /// A snapshot is taken when the entries since the last one outweigh it, and have at least so many bytes. `None`: never.
     pub snapshot_after_bytes: Option<usize>,
-    /// The most entries that one step applies.
+    /// The most entries that one step applies. With a limit, a step also ends after 8 MiB of entries.
     pub max_entries_per_apply: Option<usize>,
     /// The most bytes of entries, or of a snapshot, in one message. A larger entry travels alone.
     pub max_bytes_per_message: Option<usize>,
@@ -64,6 +64,11 @@ pub struct Settings {
     pub follower_reads: bool,
     /// A session without a write expires after one to two times this. `None`: never.
     pub session_timeout: Option<Duration>,
+
+    /// A state of more bytes than this is copied and sent in pieces of this size, if its state machine can do that
+    /// ([`StateMachine::size`](synod_protocol::StateMachine::size)). `None`: each snapshot is taken in one step.
+    #[serde(default)]
+    pub snapshot_piece_bytes: Option<usize>,
 }
 
 const MIB: usize = 1 << 20;
@@ -82,6 +87,7 @@ impl Settings {
             max_uncommitted_entries: Some(16_384),
             max_uncommitted_bytes: Some(64 * MIB),
             session_timeout: Some(Duration::from_secs(3600)),
+            snapshot_piece_bytes: Some(MIB),
             ..Config::new(members).into()
         }
     }
@@ -116,6 +122,7 @@ impl Settings {
             ("max_bytes_in_flight", self.max_bytes_in_flight),
             ("max_uncommitted_entries", self.max_uncommitted_entries),
             ("max_uncommitted_bytes", self.max_uncommitted_bytes),
+            ("snapshot_piece_bytes", self.snapshot_piece_bytes),
         ];
         if let Some((name, _)) = limits.into_iter().find(|(_, limit)| *limit == Some(0)) {
             return Err(SettingsError::LimitOfZero(name));
@@ -168,6 +175,7 @@ impl From<Config> for Settings {
             lease_drift_ppm: None,
             follower_reads: false,
             session_timeout: None,
+            snapshot_piece_bytes: None,
         }
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! A snapshot is due when the entries since the last one outweigh it (dissertation §5.1.3). So the time for snapshots is in proportion
 //! to what clients write, and the disk holds a few times the state, however large that is.
+//!
+//! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many steps.
 use alloc::{string::String, sync::Arc};
 use core::{hash::Hasher, time::Duration};
 
@@ -9,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Digest, Effects, Image, Replicated, Shared, StateMachine};
 
 use crate::{
-    Index, LastLog, Members, RaftEvent, Record, Server, Timer, followers::Progress, node::Role,
+    Index, LastLog, Members, RaftEvent, Record, Server, Term, Timer, followers::Progress, node::Role,
     sessions::Expiry,
 };
 
@@ -18,6 +20,7 @@ use crate::{
 pub struct Snapshot {
     pub head: Arc<SnapshotHead>,
     /// The state machine and the sessions, as JSON. Without the sessions, a call that is tried again would take effect twice.
+    /// A snapshot in pieces has an empty text here, and its content is in [`Log::pieces`](crate::Log::pieces).
     pub state: Shared<String>,
 }
 
@@ -29,8 +32,9 @@ pub struct SnapshotHead {
     pub last: LastLog,
     /// The members as of that entry.
     pub members: Arc<Members>,
-    /// The length of the state.
+    /// The length of the state, or the weight of its pieces.
     pub bytes: usize,
+    /// The digest of the state, or that of the places where its pieces end.
     pub checksum: u64,
 }
 
@@ -58,6 +62,14 @@ impl Snapshot {
         self.head.last.last_log_index
     }
 
+    pub(crate) fn in_pieces(head: Arc<SnapshotHead>) -> Snapshot {
+        Snapshot { head, state: Shared::new(String::new()) }
+    }
+
+    pub fn is_in_pieces(&self) -> bool {
+        self.state.is_empty()
+    }
+
     /// `None` if the snapshot is damaged, or of another state machine.
     pub(crate) fn read<S: StateMachine>(&self) -> Option<(Replicated<S>, Expiry)> {
         if checksum(&self.state) != self.head.checksum {
@@ -65,6 +77,15 @@ impl Snapshot {
         }
         let state: State<S> = serde_json::from_str(&self.state).ok()?;
         Some((Replicated::restore(&state.replicated), state.expiry))
+    }
+}
+
+impl SnapshotHead {
+    /// Could a leader of this term have sent it? No log comes near the last index.
+    pub(crate) fn makes_sense(&self, term: Term) -> bool {
+        (Term(1)..=term).contains(&self.last.last_log_term)
+            && self.last.last_log_index < Index(u64::MAX / 2)
+            && self.members.make_sense()
     }
 }
 
@@ -84,25 +105,29 @@ impl<S: StateMachine> Server<S> {
 
     fn is_snapshot_due(&self) -> bool {
         let Some(least) = self.settings.snapshot_after_bytes else { return false };
-        let last = self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes);
+        let last = self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
         // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at least as many.
         let (dropped, staying) =
             (self.last_applied.0 - self.log().base().0, self.commit_index.0 - self.last_applied.0);
-        self.applied_bytes >= least && self.applied_bytes > last && dropped >= staying
+        self.applied_bytes >= least && self.applied_bytes > last && dropped >= staying && !self.is_cutting()
     }
 
     /// Spec: RaftSnapshots!TakeSnapshot · §7
     pub(crate) fn take_snapshot(&mut self, out: &mut Effects<Self>) {
         if !self.is_snapshot_due() {
-            return;
+            return self.cut_pieces(out);
         }
         self.applied_bytes = 0;
+        if let Some(piece_bytes) = self.piece_bytes() {
+            return self.begin_pieces(piece_bytes, out);
+        }
         let index = self.last_applied;
         let Some(snapshot) = self.make_snapshot() else {
             return out.note(RaftEvent::SnapshotFailed { index });
         };
         let base = self.first_needed();
         out.note(RaftEvent::TookSnapshot { index, base, bytes: snapshot.head.bytes });
+        self.keep_what_is_being_sent(out);
         self.persistent.write(Record::Snapshot { snapshot, base }, out);
     }
 
@@ -132,10 +157,11 @@ impl<S: StateMachine> Server<S> {
     /// Chunks travel one at a time, and entries `max_appends_in_flight` messages at a time. So a follower that can keep up with the log
     /// receives a snapshot while the leader takes about that many. It gets twice as long, and two more snapshots for the first and the
     /// last message. A slower follower could never catch up, and must not make the leader's log grow.
-    fn first_needed(&mut self) -> Index {
+    pub(crate) fn first_needed(&mut self) -> Index {
         let (base, last_snapshot, applied) =
             (self.log().base(), self.log().snapshot_index(), self.last_applied);
-        let patience = self.settings.max_appends_in_flight.saturating_add(1).saturating_mul(2);
+        let patience =
+            self.settings.max_appends_in_flight.saturating_add(1).saturating_mul(2 * self.snapshot_rate());
         let Role::Leader(leadership) = &mut self.role else { return applied };
         let mut needed = applied;
         for Progress { sending, match_index, lag, .. } in leadership.followers.iter_mut() {

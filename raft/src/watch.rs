@@ -4,7 +4,7 @@ use alloc::{collections::BTreeMap, format, sync::Arc, vec::Vec};
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, StateMachine, Step, Violation, What};
 
 use crate::{
-    AsServer, Entry, Index, LastLog, Members, RaftEvent, Record, Server, Snapshot, Term,
+    AsServer, Entry, Index, LastLog, Members, RaftEvent, Record, Server, SnapshotHead, Term,
     invariants::{self, Checked, name},
 };
 
@@ -120,7 +120,11 @@ impl<S: StateMachine> Watch<S> {
         let mut last_index = before.last_index;
         for effect in effects {
             match effect {
-                Effect::Persist(Record::Snapshot { snapshot, .. }) => self.compacted(node, snapshot)?,
+                Effect::Persist(Record::Snapshot { snapshot, .. }) => self.compacted(node, &snapshot.head)?,
+                Effect::Persist(Record::Pieces { pieces, .. }) => {
+                    pieces.first().map_or(Ok(()), |piece| self.compacted(node, &piece.head))?;
+                    can_be_rebuilt(node)?;
+                }
                 Effect::Event(RaftEvent::SnapshotFailed { index }) => {
                     let story = format!(
                         "the state of {} after entry {index} does not read back from JSON as it was, so its log would grow for ever: \
@@ -161,8 +165,8 @@ impl<S: StateMachine> Watch<S> {
     }
 
     /// 5.: a snapshot ends in a committed entry. By 3. it replaces only such entries, so the other checks can pass over them.
-    fn compacted(&self, node: &Server<S>, snapshot: &Snapshot) -> Checked {
-        let (index, term) = (snapshot.index(), snapshot.head.last.last_log_term);
+    fn compacted(&self, node: &Server<S>, snapshot: &SnapshotHead) -> Checked {
+        let (index, term) = (snapshot.last.last_log_index, snapshot.last.last_log_term);
         if self.committed.get(index.previous().0 as usize).is_some_and(|(entry, _)| entry.term == term) {
             return Ok(());
         }
@@ -286,6 +290,24 @@ impl<S: StateMachine> Watch<S> {
         }
         Ok(())
     }
+}
+
+/// 5.: a server has no time to check that its pieces rebuild its state, so the watch does.
+fn can_be_rebuilt<S: StateMachine>(node: &Server<S>) -> Checked {
+    let (mut rebuilt, mut previous) = (S::default(), None);
+    // The list is begun anew after each command, as it may be between two pieces.
+    while let Some(command) = node.state_machine().commands_after(previous.clone().as_ref()).next() {
+        if previous.as_ref() == Some(&command) {
+            break;
+        }
+        rebuilt.rebuild(&command);
+        previous = Some(command);
+    }
+    if rebuilt == *node.state_machine() {
+        return Ok(());
+    }
+    let story = format!("the commands of `commands_after` do not rebuild the state machine of {}", node.id());
+    Err(Violation::new(name::STATE_MACHINE_SAFETY, story))
 }
 
 fn entry_at(last_log_term: Term, last_log_index: Index) -> LastLog {

@@ -115,7 +115,7 @@ impl Simulated for FullRaft {
         node.has_joined()
     }
 
-    /// A snapshot stops the node for a time that grows with the state, so a real node takes few.
+    /// A real node takes few snapshots, so that a follower that was down for a moment needs none.
     fn real_config(nodes: u32) -> Settings {
         let mut settings = Settings::new((1..=nodes).map(NodeId));
         settings.snapshot_after_bytes = Some(16 << 20);
@@ -141,6 +141,8 @@ impl Simulated for FullRaft {
         settings.session_timeout = draws.chance(0.1).then_some(Duration::from_secs(1));
         // `on_clocks` fills in the drift.
         settings.lease_drift_ppm = draws.chance(0.4).then_some(0);
+        let tiny = draws.chance(0.4).then(|| draws.pick(&[1, 1, 300]).copied()).flatten();
+        settings.snapshot_piece_bytes = tiny.or(usual.snapshot_piece_bytes);
         settings
     }
 

@@ -33,6 +33,7 @@ const NAMES: &[&str] = &[
     "server_joined_with_a_new_disk",
     "session_expired",
     "snapshot_was_installed",
+    "snapshot_was_installed_in_pieces",
     "snapshot_was_older_than_the_log",
 ];
 
@@ -187,6 +188,9 @@ impl Sometimes<FullNode> for FullSometimes {
         if let (Place::Node(id), What::Handled { effects, view, .. }) = (step.place, &step.what) {
             let before = self.0.views.get(&id);
             for effect in effects.iter() {
+                if matches!(effect, Effect::Persist(Record::Pieces { piece_bytes: None, .. })) {
+                    tally.reach("snapshot_was_installed_in_pieces");
+                }
                 let Effect::Event(event) = effect else { continue };
                 tally.reach(match event {
                     RaftEvent::InstalledSnapshot { .. } => "snapshot_was_installed",

@@ -1,10 +1,14 @@
 //! What a log holds beyond Figure 2: a snapshot in place of its beginning (§7), and the members that it names (§6).
 use alloc::{sync::Arc, vec::Vec};
+use core::mem;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Names, Renamed};
+use synod_protocol::{Data, Garbage, Names, Renamed};
 
-use crate::{Chunk, Entry, Index, LastLog, Log, Members, Payload, Snapshot, SnapshotHead};
+use crate::{
+    Chunk, Entry, Index, LastLog, Log, Members, Payload, Record, Snapshot, SnapshotHead, SnapshotPiece,
+    renamed::all_renamed,
+};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Compacted {
@@ -18,6 +22,97 @@ pub(super) struct Compacted {
     floor: Option<LastLog>,
 }
 
+/// The parts of the log that only a large state has.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "C: Data")]
+pub(super) struct Pieces<C> {
+    /// The content of the log's snapshot, if that is in pieces.
+    whole: Option<Arc<[SnapshotPiece<C>]>>,
+    /// The beginning of a later snapshot that is arriving, without gaps.
+    arriving: Vec<SnapshotPiece<C>>,
+}
+
+/// Not derived: that would ask for `C: Default`.
+impl<C> Default for Pieces<C> {
+    fn default() -> Self {
+        Pieces { whole: None, arriving: Vec::new() }
+    }
+}
+
+/// A checkpoint holds about so many bytes of entries in one record.
+const RECORD_BYTES: usize = 1 << 20;
+
+impl<C: Data> Log<C> {
+    /// Keeps the snapshot and drops the entries up to `base`; all entries, if the snapshot does not end in one of them.
+    pub(crate) fn compact(&mut self, snapshot: &Snapshot, base: Index) -> Garbage {
+        let (index, is_prefix) = (snapshot.index(), self.has(snapshot.head.last));
+        let mut dropped = Vec::new();
+        if !is_prefix {
+            (dropped, self.base) = (mem::take(&mut self.entries), snapshot.head.last);
+        } else if base > self.base() && base <= index {
+            let base = self.up_to(base);
+            let staying = self.entries.split_off(self.count_up_to(base.last_log_index));
+            (dropped, self.base) = (mem::replace(&mut self.entries, staying), base);
+        }
+        let Compacted { chunks, changes, .. } = &mut self.compacted;
+        chunks.retain(|chunk| chunk.head.last.last_log_index > index);
+        changes.retain(|(at, _)| is_prefix && *at > index);
+        changes.insert(0, (index, snapshot.head.members.clone()));
+        let mut replaced = mem::take(&mut self.pieces);
+        if replaced.arriving.first().is_some_and(|piece| piece.index() > index) {
+            self.pieces.arriving = mem::take(&mut replaced.arriving);
+        }
+        Arc::new((dropped, replaced, self.compacted.snapshot.replace(snapshot.clone())))
+    }
+
+    /// A piece at offset 0 takes the place of all that had arrived.
+    pub(crate) fn receive_piece(&mut self, piece: &SnapshotPiece<C>) -> Option<Garbage> {
+        let replaced = (piece.offset == 0).then(|| {
+            Arc::new((mem::take(&mut self.compacted.chunks), mem::take(&mut self.pieces.arriving))) as Garbage
+        });
+        if piece.offset == self.received_in_pieces(&piece.head) {
+            self.pieces.arriving.push(piece.clone());
+        }
+        replaced
+    }
+
+    /// Compacts the log to the snapshot that these pieces complete.
+    pub(crate) fn complete(&mut self, rest: &[SnapshotPiece<C>], base: Index) -> Option<Garbage> {
+        let first = rest.first()?;
+        let arrived = match first.offset {
+            0 => Vec::new(),
+            offset if offset == self.received_in_pieces(&first.head) => mem::take(&mut self.pieces.arriving),
+            _ => return None,
+        };
+        let replaced = self.compact(&Snapshot::in_pieces(first.head.clone()), base);
+        self.pieces.whole = Some(arrived.into_iter().chain(rest.iter().cloned()).collect());
+        Some(replaced)
+    }
+
+    /// Splits the log into an empty one and the records that fill it. A log without pieces stays whole.
+    pub(crate) fn split(&self) -> Option<(Log<C>, Vec<Record<C>>)> {
+        let (last, others) = self.pieces.whole.as_ref()?.split_last()?;
+        let (mut records, mut bytes, mut after) = (Vec::new(), 0, self.base());
+        for (index, entry) in self.iter() {
+            bytes += entry.weight();
+            if bytes >= RECORD_BYTES || index == self.last_index() {
+                records.push(Record::Append { after, entries: self.slice(after, index).into() });
+                (bytes, after) = (0, index);
+            }
+        }
+        records.extend(others.iter().cloned().map(Record::Piece));
+        records.push(Record::Pieces {
+            pieces: Arc::from([last.clone()]),
+            base: self.base(),
+            piece_bytes: None,
+        });
+        records.extend(self.compacted.chunks.iter().cloned().map(Record::Chunk));
+        records.extend(self.pieces.arriving.iter().cloned().map(Record::Piece));
+        let compacted = Compacted { floor: self.floor(), ..Compacted::default() };
+        Some((Log { base: self.base, compacted, ..Log::default() }, records))
+    }
+}
+
 impl<C: Clone + PartialEq> Log<C> {
     pub fn snapshot(&self) -> Option<&Snapshot> {
         self.compacted.snapshot.as_ref()
@@ -28,21 +123,19 @@ impl<C: Clone + PartialEq> Log<C> {
         self.snapshot().map_or(Index::ZERO, Snapshot::index)
     }
 
-    /// Keeps the snapshot and drops the entries up to `base`; all entries, if the snapshot does not end in one of them.
-    pub(crate) fn compact(&mut self, snapshot: &Snapshot, base: Index) {
-        let (index, is_prefix) = (snapshot.index(), self.has(snapshot.head.last));
-        if !is_prefix {
-            (self.entries, self.base) = (Vec::new(), snapshot.head.last);
-        } else if base > self.base() && base <= index {
-            let base = self.up_to(base);
-            self.entries.drain(..self.count_up_to(base.last_log_index));
-            self.base = base;
-        }
-        let Compacted { chunks, changes, .. } = &mut self.compacted;
-        chunks.retain(|chunk| chunk.head.last.last_log_index > index);
-        changes.retain(|(at, _)| is_prefix && *at > index);
-        changes.insert(0, (index, snapshot.head.members.clone()));
-        self.compacted.snapshot = Some(snapshot.clone());
+    /// The content of the [`snapshot`](Log::snapshot), if that is in pieces.
+    pub fn pieces(&self) -> Option<&Arc<[SnapshotPiece<C>]>> {
+        self.pieces.whole.as_ref()
+    }
+
+    /// The pieces of a later snapshot that have arrived.
+    pub(crate) fn arriving(&self) -> &[SnapshotPiece<C>] {
+        &self.pieces.arriving
+    }
+
+    /// How many bytes of this snapshot have arrived in pieces.
+    pub(crate) fn received_in_pieces(&self, of: &SnapshotHead) -> usize {
+        self.arriving().last().filter(|piece| *piece.head == *of).map_or(0, |piece| piece.end)
     }
 
     /// The chunks of this snapshot that have arrived.
@@ -60,6 +153,7 @@ impl<C: Clone + PartialEq> Log<C> {
     pub(crate) fn receive(&mut self, chunk: &Chunk) {
         if chunk.offset == 0 {
             self.compacted.chunks.clear();
+            self.pieces.arriving.clear();
         }
         if chunk.offset == self.received(&chunk.head) {
             self.compacted.chunks.push(chunk.clone());
@@ -106,6 +200,8 @@ impl<C: Clone> Renamed for Log<C> {
             changes,
             floor: *floor,
         };
-        Log { entries: self.entries.renamed(names), base: self.base, compacted }
+        let whole = self.pieces.whole.as_deref().map(|pieces| all_renamed(pieces, names));
+        let pieces = Pieces { whole, arriving: self.pieces.arriving.renamed(names) };
+        Log { entries: self.entries.renamed(names), base: self.base, compacted, pieces }
     }
 }

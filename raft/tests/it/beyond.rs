@@ -4,6 +4,7 @@ pub(crate) mod servers;
 mod slow_disks;
 mod snapshots;
 mod install;
+mod large_state;
 mod membership;
 mod rejoin;
 mod transfer;

@@ -94,6 +94,9 @@ impl Words for Raft {
             Record::Snapshot { snapshot, base } => {
                 format!("snapshot up to {}, log after {base}", snapshot.index())
             }
+            Record::Piece(_) | Record::Pieces { .. } | Record::OwnPieces { .. } => {
+                "pieces of a snapshot".into()
+            }
             Record::Chunk(chunk) => format!("bytes {}..{} of a snapshot", chunk.offset, chunk.end()),
             Record::Admitted { floor } => format!("admitted as of entry {}", floor.last_log_index),
         })

@@ -56,6 +56,18 @@ fn runs_without_early_sends_are_behaviours_of_the_spec() {
     are_behaviours_under::<FullRaft>(&runs, &setting, &["SendHeartbeat", "TakeSnapshot", "AnswerReads"]);
 }
 
+#[test]
+fn runs_with_snapshots_in_pieces_are_behaviours_of_the_spec() {
+    let config = |nodes| {
+        let mut settings = with_everything(nodes);
+        (settings.snapshot_piece_bytes, settings.lease_drift_ppm) = (Some(1), None);
+        settings
+    };
+    let runs = Runs { seeds: 2, ..BUSY_RUNS };
+    let setting = Setting { set: BUSY, ..runs.with(config) };
+    are_behaviours_under::<FullRaft>(&runs, &setting, &["TakeSnapshot"]);
+}
+
 /// Each copy ends with the action that must not be possible, so that nothing after it can be the reason for its rejection.
 #[test]
 fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {

@@ -12,7 +12,7 @@ use synod_raft::{
 use super::{
     Command,
     judge::{RaftJudge, on_disk},
-    messages::{id_of, members_of, message_of, part_of},
+    messages::{id_of, members_of, message_of, part_of, part_of_piece},
 };
 use crate::{
     conform::{Conforms, Done, Judge, names, tell_reads, with_first_calls},
@@ -229,6 +229,9 @@ fn of_send(body: &Body<Command>) -> Option<Json> {
         Body::Stored { .. } => json!({ "action": "SendStored" }),
         Body::InstallSnapshot(chunk) => {
             json!({ "action": "SendSnapshot", "index": chunk.head.last.last_log_index.0, "part": part_of(chunk) })
+        }
+        Body::InstallPiece(piece) => {
+            json!({ "action": "SendSnapshot", "index": piece.index().0, "part": part_of_piece(piece) })
         }
         Body::ReadIndex { caller, .. } => json!({ "action": "ForwardRead", "id": id_of(*caller) }),
         _ => return None,

@@ -1,7 +1,7 @@
 //! Raft's messages and their parts, as the specs have them in `msgs`.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Caller, Message, NodeId};
-use synod_raft::{Body, Chunk, Entry, Members, Outcome, RaftMessage};
+use synod_raft::{Body, Chunk, Entry, Members, Outcome, RaftMessage, SnapshotHead, SnapshotPiece};
 
 use super::Command;
 
@@ -50,13 +50,8 @@ pub(super) fn message_of(
         }),
         Body::HeartbeatReply { round } => json!({ "round": round }),
         Body::Stored { index } => json!({ "index": index.0 }),
-        Body::InstallSnapshot(chunk) => json!({
-            "lastIndex": chunk.head.last.last_log_index.0,
-            "lastTerm": chunk.head.last.last_log_term.0,
-            "members": members_of(&chunk.head.members),
-            "part": part_of(chunk),
-            "round": 0,
-        }),
+        Body::InstallSnapshot(chunk) => install_of(&chunk.head, &part_of(chunk)),
+        Body::InstallPiece(piece) => install_of(&piece.head, &part_of_piece(piece)),
         Body::InstallSnapshotReply { index, end, received } => {
             json!({ "index": index.0, "end": end, "received": received })
         }
@@ -87,6 +82,21 @@ pub(super) fn members_of(members: &Members) -> Json {
         "outgoing": set(members.outgoing()),
         "learners": set(members.learners()),
     })
+}
+
+fn install_of(head: &SnapshotHead, part: &Json) -> Json {
+    json!({
+        "lastIndex": head.last.last_log_index.0,
+        "lastTerm": head.last.last_log_term.0,
+        "members": members_of(&head.members),
+        "part": part,
+        "round": 0,
+    })
+}
+
+/// The spec does not tell a piece from a chunk.
+pub(super) fn part_of_piece<C>(piece: &SnapshotPiece<C>) -> Json {
+    json!({ "offset": piece.offset, "end": piece.end, "size": piece.head.bytes })
 }
 
 /// Which bytes of its snapshot a chunk has.

@@ -1,0 +1,208 @@
+//! Snapshots of a large state (dissertation §5.1.1): no step takes time in proportion to the state.
+//!
+//! | to | a server |
+//! |---|---|
+//! | take a snapshot | freezes a copy of the state, which shares its data, and cuts a few pieces in each step. One record ends the work, so a crash before it only loses time |
+//! | send one | sends a piece in place of each chunk (`install.rs`) |
+//! | install one | stores each piece, and adds it to a second state. The last piece exchanges the states |
+//! | drop one | leaves that to the harness ([`Effects::discard`]) |
+use alloc::{boxed::Box, sync::Arc, vec::Vec};
+use core::{mem, ops::Range, time::Duration};
+
+use synod_protocol::{Effects, Names, NodeId, Renamed, StateMachine};
+
+use crate::{
+    Body, Index, Log, Outcome, RaftEvent, Record, Server, SnapshotHead, SnapshotPiece, SnapshotRefusal, Term,
+    Timer,
+    node::Role,
+    pieces::{Cutter, WholeState, add_piece, rebuilt},
+    renamed::all_renamed,
+};
+
+/// A snapshot in pieces costs no encoding, so it is due when the log outweighs a quarter of it. That bounds the log's memory.
+const SNAPSHOT_RATE: usize = 4;
+
+/// About what a session takes in a snapshot.
+const SESSION_BYTES: usize = 64;
+
+/// The time between two steps of a snapshot is left to clients and peers.
+const PAUSE: Range<Duration> = Duration::ZERO..Duration::from_millis(2);
+
+/// The volatile part of the work on snapshots in pieces.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct LargeState<S: StateMachine> {
+    /// The snapshot that this server is taking.
+    cutter: Option<Box<Cutter<S>>>,
+    /// The state that [`Log::arriving`] builds.
+    arriving: Option<Box<WholeState<S>>>,
+    /// Earlier snapshots that followers are still being sent.
+    superseded: Vec<Arc<[SnapshotPiece<S::Command>]>>,
+}
+
+impl<S: StateMachine> LargeState<S> {
+    /// A transfer continues after a crash, from the pieces on the disk.
+    pub(crate) fn at_boot(log: &Log<S::Command>) -> Self {
+        let arriving = (!log.arriving().is_empty()).then(|| {
+            Box::new(
+                rebuilt(log.arriving())
+                    .expect("State Machine Safety: a server stores only pieces that it can read"),
+            )
+        });
+        LargeState { cutter: None, arriving, superseded: Vec::new() }
+    }
+
+    /// The piece at this offset of the snapshot up to `index`.
+    pub(crate) fn piece<'a>(
+        &'a self,
+        log: &'a Log<S::Command>,
+        index: Index,
+        offset: usize,
+    ) -> Option<&'a SnapshotPiece<S::Command>> {
+        let pieces = log.pieces().into_iter().chain(&self.superseded).find(|it| it[0].index() == index)?;
+        pieces.get(pieces.binary_search_by_key(&offset, |piece| piece.offset).ok()?)
+    }
+}
+
+/// Taking a snapshot.
+impl<S: StateMachine> Server<S> {
+    /// How many snapshots are due while clients write as much as the state holds.
+    pub(crate) fn snapshot_rate(&self) -> usize {
+        if self.log().pieces().is_some() { SNAPSHOT_RATE } else { 1 }
+    }
+
+    /// The size of a piece, if the state is larger than one.
+    pub(crate) fn piece_bytes(&self) -> Option<usize> {
+        let sessions = self.replicated.sessions().len().saturating_mul(SESSION_BYTES);
+        let size = self.state_machine().size()?.saturating_add(sessions);
+        self.settings.snapshot_piece_bytes.filter(|piece| size > *piece)
+    }
+
+    pub(crate) fn is_cutting(&self) -> bool {
+        self.large.cutter.is_some()
+    }
+
+    /// The head is that of this moment, although more entries are applied before the snapshot is complete.
+    pub(crate) fn begin_pieces(&mut self, piece_bytes: usize, out: &mut Effects<Self>) {
+        let index = self.last_applied;
+        let (last, members) = (self.log().up_to(index), self.members_at(index).clone());
+        let head = SnapshotHead { cluster: self.settings.cluster, last, members, bytes: 0, checksum: 0 };
+        let frozen = (self.replicated.clone(), self.expiry.clone());
+        self.large.cutter = Some(Box::new(Cutter::new(head, frozen, piece_bytes)));
+        out.set_timer(Timer::Snapshot, PAUSE);
+    }
+
+    /// One step cuts as many pieces as may be on their way to a follower.
+    ///
+    /// Spec: RaftSnapshots!TakeSnapshot · §7
+    pub(crate) fn cut_pieces(&mut self, out: &mut Effects<Self>) {
+        let Some(mut cutter) = self.large.cutter.take() else { return };
+        let index = cutter.head.last.last_log_index;
+        if index <= self.log().snapshot_index() {
+            // The leader's snapshot was installed meanwhile, and this one would take the server back.
+        } else if cutter.cut(self.settings.max_appends_in_flight).is_none() {
+            out.note(RaftEvent::SnapshotFailed { index });
+        } else if cutter.is_done() {
+            let (pieces, base) = (cutter.pieces(), self.first_needed().min(index));
+            out.note(RaftEvent::TookSnapshot { index, base, bytes: pieces[0].head.bytes });
+            self.keep_what_is_being_sent(out);
+            let piece_bytes = Some(cutter.piece_bytes);
+            self.persistent.write(Record::Pieces { pieces, base, piece_bytes }, out);
+            if self.log().arriving().is_empty() {
+                self.large.arriving.take().into_iter().for_each(|state| out.discard(Arc::new(state)));
+            }
+        } else {
+            self.large.cutter = Some(cutter);
+            return out.set_timer(Timer::Snapshot, PAUSE);
+        }
+        out.discard(Arc::new(cutter));
+        self.plan_snapshot(out);
+    }
+
+    /// The log's snapshot is about to be replaced. A transfer of it goes on, or none would ever end under load.
+    pub(crate) fn keep_what_is_being_sent(&mut self, out: &mut Effects<Self>) {
+        let is_being_sent = |index| match &self.role {
+            Role::Leader(leadership) => leadership
+                .followers
+                .iter()
+                .any(|(_, it)| it.sending.as_ref().is_some_and(|sending| sending.snapshot.index() == index)),
+            _ => false,
+        };
+        let superseded = &mut self.large.superseded;
+        superseded.extend(self.persistent.log.pieces().cloned());
+        for pieces in superseded.extract_if(.., |pieces| !is_being_sent(pieces[0].index())) {
+            out.discard(Arc::new(pieces));
+        }
+    }
+}
+
+/// Installing a snapshot. The rules are those of `install.rs`.
+impl<S: StateMachine> Server<S> {
+    /// Spec: RaftSnapshots!HandleChunk · §7
+    pub(crate) fn on_install_piece(
+        &mut self,
+        from: NodeId,
+        term: Term,
+        piece: &SnapshotPiece<S::Command>,
+        out: &mut Effects<Self>,
+    ) {
+        let SnapshotPiece { ref head, offset, end, .. } = *piece;
+        if !head.makes_sense(term) || offset > end || end > head.bytes {
+            return out.note(RaftEvent::IgnoredNonsense { from });
+        }
+        let index = piece.index();
+        let reply = |outcome| Body::AppendEntriesReply { round: 0, outcome };
+        out.note(RaftEvent::HandledChunk { term: self.current_term(), leader: from, index });
+        if term < self.current_term() {
+            return self.send(from, reply(Outcome::StaleTerm), out);
+        }
+        self.follow(from, out);
+        if index <= self.commit_index || self.log().has(head.last) {
+            out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::OlderThanTheLog });
+            return self.send(from, reply(Outcome::Matched { index }), out);
+        }
+        if offset == self.log().received_in_pieces(head) && !piece.is_question() {
+            if self.add_arriving(piece, out).is_none() {
+                return out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::Damaged });
+            }
+            if end == head.bytes {
+                self.install_pieces(from, piece, out);
+                self.send(from, reply(Outcome::Matched { index }), out);
+                return self.answer_follower_reads(out);
+            }
+            self.persistent.write(Record::Piece(piece.clone()), out);
+        }
+        let received = self.log().received_in_pieces(head);
+        self.send(from, Body::InstallSnapshotReply { index, end, received }, out);
+    }
+
+    /// A first piece begins a new state. `None`: the piece is damaged, and nothing has changed.
+    fn add_arriving(&mut self, piece: &SnapshotPiece<S::Command>, out: &mut Effects<Self>) -> Option<()> {
+        if piece.offset > 0 {
+            return add_piece(self.large.arriving.as_deref_mut()?, piece);
+        }
+        let begun = Box::new(rebuilt(core::slice::from_ref(piece))?);
+        out.discard(Arc::new(self.large.arriving.replace(begun)));
+        Some(())
+    }
+
+    /// Spec: RaftSnapshots!InstallSnapshot · §7
+    fn install_pieces(&mut self, leader: NodeId, last: &SnapshotPiece<S::Command>, out: &mut Effects<Self>) {
+        let (index, pieces) = (last.index(), Arc::from([last.clone()]));
+        let state = self.large.arriving.take().expect("State Machine Safety: the last piece was just added");
+        out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
+        self.persistent.write(Record::Pieces { pieces, base: index, piece_bytes: None }, out);
+        out.discard(Arc::new((mem::take(&mut self.replicated), mem::take(&mut self.large.superseded))));
+        self.restore(*state);
+        self.arm_session_timeout(out);
+        self.adopt_members();
+    }
+}
+
+impl<S: StateMachine> Renamed for LargeState<S> {
+    fn renamed(&self, names: &Names) -> Self {
+        let mut renamed = self.clone();
+        renamed.cutter.iter_mut().for_each(|cutter| cutter.head = cutter.head.renamed(names));
+        renamed.superseded.iter_mut().for_each(|pieces| *pieces = all_renamed(pieces, names));
+        renamed
+    }
+}

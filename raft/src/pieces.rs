@@ -1,0 +1,211 @@
+//! A snapshot in pieces: the commands that rebuild the state machine, and then the sessions.
+//!
+//! The commands share their values with the state and with the log, so the snapshot takes little memory. Nothing is encoded before a
+//! piece goes to a disk or to a follower. `large_state.rs` has what a server does with pieces.
+use alloc::{string::String, sync::Arc, vec::Vec};
+use core::hash::Hasher;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{ClientId, Data, Digest, Replicated, Shared, StateMachine, fill_piece};
+
+use crate::{Index, Log, Payload, Record, SnapshotHead, sessions::Expiry};
+
+/// A part of a snapshot. It is to a large state what a [`Chunk`](crate::Chunk) is to a small one.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "C: Data")]
+pub struct SnapshotPiece<C> {
+    pub head: Arc<SnapshotHead>,
+    /// The weight of the pieces before this one, and the weight with this one.
+    pub offset: usize,
+    pub end: usize,
+    pub content: PieceContent<C>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "C: Data")]
+pub enum PieceContent<C> {
+    /// The next of [`StateMachine::commands_after`].
+    Commands(Arc<[C]>),
+    /// Some sessions, as JSON: logs and messages do not know the type of a session's output.
+    Sessions(Shared<String>),
+}
+
+impl<C> SnapshotPiece<C> {
+    /// The last entry that its snapshot replaces.
+    pub fn index(&self) -> Index {
+        self.head.last.last_log_index
+    }
+
+    /// A piece without content asks how much the follower has.
+    pub(crate) fn question(head: Arc<SnapshotHead>, offset: usize) -> Self {
+        SnapshotPiece { head, offset, end: offset, content: PieceContent::Commands(Arc::default()) }
+    }
+
+    pub fn is_question(&self) -> bool {
+        self.offset == self.end
+    }
+}
+
+/// All that a snapshot holds.
+pub(crate) type WholeState<S> = (Replicated<S>, Expiry);
+
+#[derive(PartialEq, Serialize, Deserialize)]
+#[serde(bound = "O: Data")]
+struct SomeSessions<O> {
+    sessions: Vec<(ClientId, u64, O)>,
+    expiry: Expiry,
+}
+
+/// Cuts a copy of the state into pieces, one at a time.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Cutter<S: StateMachine> {
+    /// Its bytes and its checksum are filled in at the end.
+    pub(crate) head: SnapshotHead,
+    state: WholeState<S>,
+    pub(crate) piece_bytes: usize,
+    /// The weight and the content of each piece so far.
+    cut: Vec<(usize, PieceContent<S::Command>)>,
+    next: NextPiece<S::Command>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum NextPiece<C> {
+    Commands {
+        after: Option<C>,
+    },
+    /// `calls`: so many calls of the [`Expiry`] are in earlier pieces.
+    Sessions {
+        after: Option<ClientId>,
+        calls: usize,
+    },
+    None,
+}
+
+impl<S: StateMachine> Cutter<S> {
+    pub(crate) fn new(head: SnapshotHead, state: WholeState<S>, piece_bytes: usize) -> Self {
+        Cutter { head, state, piece_bytes, cut: Vec::new(), next: NextPiece::Commands { after: None } }
+    }
+
+    pub(crate) fn is_done(&self) -> bool {
+        self.next == NextPiece::None
+    }
+
+    /// Cuts at most so many pieces. `None`: a session does not read back from JSON as it was.
+    pub(crate) fn cut(&mut self, pieces: usize) -> Option<()> {
+        let until = self.cut.len().saturating_add(pieces);
+        while self.cut.len() < until {
+            self.next = match self.next.clone() {
+                NextPiece::Commands { after } => self.cut_commands(after.as_ref()),
+                NextPiece::Sessions { after, calls } => self.cut_sessions(after, calls)?,
+                NextPiece::None => break,
+            };
+        }
+        Some(())
+    }
+
+    fn cut_commands(&mut self, after: Option<&S::Command>) -> NextPiece<S::Command> {
+        let rest = self.state.0.state_machine().commands_after(after);
+        let (commands, bytes) = fill_piece(rest, self.piece_bytes);
+        let Some(last) = commands.last().cloned() else {
+            return NextPiece::Sessions { after: None, calls: 0 };
+        };
+        self.cut.push((bytes, PieceContent::Commands(commands.into())));
+        NextPiece::Commands { after: Some(last) }
+    }
+
+    fn cut_sessions(&mut self, after: Option<ClientId>, done: usize) -> Option<NextPiece<S::Command>> {
+        let (replicated, expiry) = &self.state;
+        let rest = replicated.sessions_after(after).map(|(client, number, it)| (client, number, it.clone()));
+        let (sessions, _) = fill_piece(rest, self.piece_bytes);
+        let (calls, _) = fill_piece(expiry.calls[done..].iter().copied(), self.piece_bytes);
+        let (after, done) = (sessions.last().map(|(client, ..)| *client).or(after), done + calls.len());
+        let some = SomeSessions { sessions, expiry: Expiry { calls, ..*expiry } };
+        let json = serde_json::to_string(&some).ok()?;
+        serde_json::from_str(&json).ok().filter(|read: &SomeSessions<S::Output>| *read == some)?;
+        self.cut.push((json.len(), PieceContent::Sessions(Shared::new(json))));
+        let is_last = done == expiry.calls.len() && replicated.sessions_after(after).next().is_none();
+        Some(if is_last { NextPiece::None } else { NextPiece::Sessions { after, calls: done } })
+    }
+
+    /// Returns the pieces. Servers that cut the same state in the same places have equal heads, so one can continue another's transfer.
+    pub(crate) fn pieces(&self) -> Arc<[SnapshotPiece<S::Command>]> {
+        let mut digest = Digest::new(0);
+        self.cut.iter().for_each(|(bytes, _)| digest.write_usize(*bytes));
+        let (bytes, checksum) = (self.cut.iter().map(|(bytes, _)| bytes).sum(), digest.finish());
+        let (head, mut end) = (Arc::new(SnapshotHead { bytes, checksum, ..self.head.clone() }), 0);
+        let piece = |(bytes, content): &(usize, PieceContent<S::Command>)| {
+            end += bytes;
+            SnapshotPiece { head: head.clone(), offset: end - bytes, end, content: content.clone() }
+        };
+        self.cut.iter().map(piece).collect()
+    }
+}
+
+/// Adds a piece to the state that the pieces before it have built. `None`: the piece is damaged, and the state is unchanged.
+pub(crate) fn add_piece<S: StateMachine>(
+    state: &mut WholeState<S>,
+    piece: &SnapshotPiece<S::Command>,
+) -> Option<()> {
+    let (replicated, expiry) = state;
+    match &piece.content {
+        PieceContent::Commands(commands) => commands.iter().for_each(|command| replicated.rebuild(command)),
+        PieceContent::Sessions(json) => {
+            let some: SomeSessions<S::Output> = serde_json::from_str(json).ok()?;
+            for (client, number, output) in some.sessions {
+                replicated.rebuild_session(client, number, output);
+            }
+            expiry.calls.extend(some.expiry.calls);
+            expiry.expired_up_to = some.expiry.expired_up_to;
+        }
+    }
+    Some(())
+}
+
+pub(crate) fn rebuilt<S: StateMachine>(pieces: &[SnapshotPiece<S::Command>]) -> Option<WholeState<S>> {
+    let mut state = WholeState::<S>::default();
+    pieces.iter().try_for_each(|piece| add_piece(&mut state, piece))?;
+    Some(state)
+}
+
+impl<C: Data> Log<C> {
+    /// The state that the log's entries follow on. `None` if the snapshot is damaged, or of another state machine.
+    pub(crate) fn read_snapshot<S: StateMachine<Command = C>>(&self) -> Option<WholeState<S>> {
+        match (self.pieces(), self.snapshot()) {
+            (Some(pieces), _) => rebuilt(pieces),
+            (None, Some(snapshot)) => snapshot.read(),
+            (None, None) => Some(WholeState::<S>::default()),
+        }
+    }
+}
+
+/// A server's own snapshot follows from its last one and its log, so a disk need not write the pieces.
+pub(crate) fn shortened<C>(record: &Record<C>) -> Option<Record<C>> {
+    let Record::Pieces { pieces, base, piece_bytes } = record else { return None };
+    Some(Record::OwnPieces { head: pieces.first()?.head.clone(), piece_bytes: (*piece_bytes)?, base: *base })
+}
+
+/// Takes the snapshot of a [`Record::OwnPieces`] again, from the log that it was written after.
+pub(crate) fn expanded<S: StateMachine>(
+    log: &Log<S::Command>,
+    record: &Record<S::Command>,
+) -> Option<Record<S::Command>> {
+    let Record::OwnPieces { head, piece_bytes, base } = record else { return None };
+    if !log.has(head.last) || head.last.last_log_index < log.snapshot_index() {
+        return None;
+    }
+    let (mut replicated, mut expiry) = log.read_snapshot::<S>()?;
+    for entry in log.slice(log.snapshot_index(), head.last.last_log_index) {
+        match &entry.payload {
+            Payload::Command { client, number, command } => {
+                expiry.apply(&mut replicated, *client, *number, command);
+            }
+            Payload::ExpireSessions => {
+                expiry.expire(&mut replicated);
+            }
+            Payload::NoOp | Payload::Members(_) => {}
+        }
+    }
+    let mut cutter = Cutter::new(SnapshotHead::clone(head), (replicated, expiry), *piece_bytes);
+    cutter.cut(usize::MAX)?;
+    Some(Record::Pieces { pieces: cutter.pieces(), base: *base, piece_bytes: Some(*piece_bytes) })
+}
