@@ -128,9 +128,9 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
 }
 
 /// Servers that applied the same number of updates applied the same, whatever epoch they live in: what is
-/// applied was answered, and is final.
+/// applied was answered, and is final. A server without updates may have a part of a large state.
 fn same_state<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
-    if one.acked() == other.acked() && one.replicated() != other.replicated() {
+    if one.acked() == other.acked() && one.acked().0 > 0 && one.replicated() != other.replicated() {
         let story =
             format!("after {} updates, {} and {} have different states", one.acked(), one.id(), other.id());
         return Err(Violation::new(name::SAME_STATE, story));

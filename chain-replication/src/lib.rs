@@ -82,6 +82,9 @@ mod update;
 mod read;
 mod reconfigure;
 
+mod pieces;
+pub use pieces::StatePiece;
+
 mod master;
 pub use master::{Change, Configurations, Detector, Master};
 

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Image, Message, Shared, StateMachine, Time};
 
-use crate::{Configuration, Entry, Epoch, Index, Round};
+use crate::{Configuration, Entry, Epoch, Index, Round, StatePiece};
 
 /// A message with the epoch that its sender lives in.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -67,14 +67,20 @@ pub enum Body<S: StateMachine> {
     /// The reading may repeat after a lost disk, so this may be the answer to an earlier disk's question. The server
     /// therefore raises the name to the number of its disk ([`Effects::disk`](synod_protocol::Effects::disk)).
     Named { clock: Time, disk: Time },
+
+    /// A part of a large [`State`](Body::State).
+    Piece(Arc<StatePiece<S>>),
+    /// The server that joins has so many pieces of the state after `index`. A late one only costs pieces, because that server takes
+    /// none but the next, and acknowledges the whole state with an [`Ack`](Body::Ack).
+    Received { index: Index, pieces: u64 },
 }
 
 impl<S: StateMachine> Message for ChainMessage<S> {
     fn kind(&self) -> &'static str {
         match &self.body {
             Body::Update { .. } => "Update",
-            Body::Ack { .. } => "Ack",
-            Body::State { .. } => "State",
+            Body::Ack { .. } | Body::Received { .. } => "Ack",
+            Body::State { .. } | Body::Piece(_) => "State",
             Body::VersionQuery { .. } => "VersionQuery",
             Body::Version { .. } => "Version",
             Body::Call { .. } => "Call",

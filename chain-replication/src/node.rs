@@ -1,5 +1,8 @@
 //! One node: its state, dispatch by message, and the rule for all servers: only the same epoch is heard.
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::{
+    boxed::Box,
+    collections::{BTreeMap, VecDeque},
+};
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Effects, Node, NodeId, Replicated, Stable, StateMachine, Time};
@@ -9,6 +12,7 @@ use crate::{
     event::{ChainEvent, View},
     master::Master as _,
     message::{Body, ChainMessage},
+    pieces::Transfer,
     read::WaitingReads,
     record::{Persistent, Record},
     update::Link,
@@ -26,6 +30,10 @@ pub struct Chain<S: StateMachine> {
     pub(crate) link: Link,
     /// Updates before `acked` that the server which joins may lack: the tail keeps them for it.
     pub(crate) kept: VecDeque<Entry<S::Command>>,
+    /// As a tail: the large state that the server which joins is being sent.
+    pub(crate) transfer: Option<Box<Transfer<S>>>,
+    /// As a server that joins: the update after which the arriving state is, and how many of its pieces came in this epoch and life.
+    pub(crate) received: Option<(Index, u64)>,
     /// Updates that came too early: one before them is missing.
     pub(crate) early: BTreeMap<Index, Entry<S::Command>>,
     pub(crate) reads: WaitingReads<S::Command>,
@@ -86,6 +94,8 @@ impl<S: StateMachine> Node for Chain<S> {
             configuration,
             link: Link::default(),
             kept: VecDeque::new(),
+            transfer: None,
+            received: None,
             early: BTreeMap::new(),
             reads: WaitingReads::default(),
             unanswered: 0,
@@ -137,6 +147,7 @@ impl<S: StateMachine> Node for Chain<S> {
                 self.on_call(*caller, command, out);
             }
             Body::Update { .. } | Body::Ack { .. } | Body::State { .. } => self.on_link(from, message, out),
+            Body::Piece(_) | Body::Received { .. } => self.on_link(from, message, out),
             Body::VersionQuery { .. } | Body::Version { .. } => self.on_link(from, message, out),
             _ => out.note(ChainEvent::IgnoredNonsense { from }),
         }
@@ -261,6 +272,8 @@ impl<S: StateMachine> Chain<S> {
             Body::Update { first, entries } => self.on_update(from, *first, entries, out),
             Body::Ack { acked, has } => self.on_ack(from, *acked, *has, out),
             Body::State { index, image, entries } => self.on_state(from, *index, image, entries, out),
+            Body::Piece(piece) => self.on_piece(from, piece, out),
+            Body::Received { index, pieces } => self.on_received(from, *index, *pieces, out),
             Body::VersionQuery { round } => self.on_version_query(from, *round, out),
             Body::Version { round, acked } => self.on_version(from, *round, *acked, out),
             _ => out.note(ChainEvent::IgnoredNonsense { from }),

@@ -57,6 +57,8 @@ impl<S: StateMachine> Chain<S> {
         self.persistent.write(Record::Configured(configuration.clone()), out);
         self.link = Link { sent: self.acked(), ..Link::default() };
         self.kept = VecDeque::new();
+        self.received = None;
+        self.end_transfer(out);
         self.early.clear();
         if !self.configuration.is_joining(self.id) {
             // The predecessor may have missed what was under way, and now knows where to go on.
@@ -125,17 +127,25 @@ impl<S: StateMachine> Chain<S> {
     ///
     /// Spec: ChainReplication!SendState · §3.5
     fn send_state(&mut self, joining: NodeId, out: &mut Effects<Self>) {
+        if self.transfer.is_some() || self.sends_pieces() {
+            return self.send_piece(joining, out);
+        }
         self.link.lacked_state = self.link.lacked_state.saturating_add(1);
         let times = self.link.lacked_state;
         if !times.is_power_of_two() && !times.is_multiple_of(LONGEST_PAUSE) {
             return;
         }
-        self.link.catch_up = Some(CatchUp { up_to: self.last(), lacked: None });
+        self.begin_to_catch_up(joining, out);
         let index = self.acked();
-        out.note(ChainEvent::SentState { epoch: self.epoch(), to: joining, index: self.last() });
         let image = Arc::new(self.replicated().image());
         let entries = self.persistent.sent.iter().cloned().collect();
         self.send(joining, Body::State { index, image, entries }, out);
+    }
+
+    /// The server that joins is sent the state as it is now. From here on the tail keeps updates for it.
+    pub(crate) fn begin_to_catch_up(&mut self, joining: NodeId, out: &mut Effects<Self>) {
+        self.link.catch_up = Some(CatchUp { up_to: self.last(), lacked: None });
+        out.note(ChainEvent::SentState { epoch: self.epoch(), to: joining, index: self.last() });
     }
 
     /// Does the server that joins have a state of this epoch?

@@ -5,9 +5,9 @@ use alloc::{
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{ClientId, Durable, Image, Replicated, StateMachine, Time};
+use synod_protocol::{ClientId, Durable, Garbage, Image, Replicated, StateMachine, Time};
 
-use crate::{Configuration, Configurations, Entry, Epoch, Index, master::Change};
+use crate::{Configuration, Configurations, Entry, Epoch, Index, StatePiece, master::Change};
 
 /// A server's disk. `Hist`, the papers' history of updates, is what `replicated` went through, then `sent`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -85,6 +85,8 @@ pub enum Record<S: StateMachine> {
     Named {
         disk: Time,
     },
+    /// The server was given a part of a large state. The first piece drops all that it had, and it has no update until the last.
+    Piece(Arc<StatePiece<S>>),
 }
 
 impl<S: StateMachine> Durable for Persistent<S> {
@@ -116,16 +118,20 @@ impl<S: StateMachine> Durable for Persistent<S> {
             }
             Record::Restored { index, image, entries } => {
                 self.replicated = Replicated::restore(image);
-                self.acked = *index;
-                self.sent.clear();
-                self.pending.clear();
-                self.append(entries);
-                self.copied_in = self.configuration.as_ref().map_or(Epoch(1), |it| it.epoch);
+                self.copied(*index, entries);
             }
+            Record::Piece(piece) => self.add(piece),
             Record::HandedOver => self.handed_over = true,
             Record::Decided(change) => self.configurations.decide(change),
             Record::Named { disk } => self.disk = Some(*disk),
         }
+    }
+
+    fn apply_without_freeing(&mut self, record: &Record<S>) -> Option<Garbage> {
+        let begins = matches!(record, Record::Piece(piece) if piece.number == 0);
+        let replaced = begins.then(|| Arc::new(core::mem::take(&mut self.replicated)) as Garbage);
+        self.apply(record);
+        replaced
     }
 }
 
@@ -133,6 +139,33 @@ impl<S: StateMachine> Persistent<S> {
     /// The end of `Hist`.
     pub fn last(&self) -> Index {
         self.acked.plus(self.sent.len())
+    }
+
+    fn add(&mut self, piece: &StatePiece<S>) {
+        if piece.number == 0 {
+            self.replicated = Replicated::default();
+            self.restart_history(Index::ZERO);
+        }
+        piece.commands.iter().for_each(|command| self.replicated.rebuild(command));
+        for (client, number, output) in &piece.sessions {
+            self.replicated.rebuild_session(*client, *number, output.clone());
+        }
+        if let Some(entries) = &piece.entries {
+            self.copied(piece.index, entries);
+        }
+    }
+
+    /// The server has the whole state after `index`, and these updates.
+    fn copied(&mut self, index: Index, entries: &[Entry<S::Command>]) {
+        self.restart_history(index);
+        self.append(entries);
+        self.copied_in = self.configuration.as_ref().map_or(Epoch(1), |it| it.epoch);
+    }
+
+    fn restart_history(&mut self, after: Index) {
+        self.acked = after;
+        self.sent.clear();
+        self.pending.clear();
     }
 
     fn append(&mut self, entries: &[Entry<S::Command>]) {

@@ -182,6 +182,7 @@ impl<S: StateMachine> Chain<S> {
         if self.link.has.is_none() {
             // The first word in this epoch: what was sent before it was heard may be lost (§3.4.2).
             self.link.sent = has;
+            self.end_transfer(out);
         }
         self.link.moved |= Some(has) > self.link.has || acked > self.acked();
         self.link.has = self.link.has.max(Some(has));

@@ -157,18 +157,18 @@ impl<S: StateMachine> Watch<S> {
                 propagated(node, at)
             }
             Record::Restored { index, entries, .. } => {
-                if index.0 > self.committed.len() as u64 {
-                    let story = format!(
-                        "{} was given the state after update {index}, and {} were answered",
-                        node.id(),
-                        self.committed.len()
-                    );
-                    return Err(Violation::new(name::IN_PROCESS, story));
-                }
-                self.begins_with(node.id(), *index, entries.iter());
-                self.blank.remove(&node.id());
+                self.copied(node.id(), *index, entries)?;
                 propagated(node, at)
             }
+            Record::Piece(piece) => match &piece.entries {
+                Some(entries) => {
+                    self.copied(node.id(), piece.index, entries).and_then(|()| propagated(node, at))
+                }
+                None => {
+                    self.begins_with(node.id(), Index::ZERO, [].iter());
+                    self.nothing_is_lost()
+                }
+            },
             Record::Committed { index } if is_tail => self.tail_has(node, *index),
             Record::Committed { index } => self.learned(node.id(), *index),
             Record::Configured(configuration) => {
@@ -185,6 +185,19 @@ impl<S: StateMachine> Watch<S> {
             }
             Record::Booted { .. } | Record::Named { .. } | Record::HandedOver => Ok(()),
         }
+    }
+
+    /// A server was given the state after `index`, and these updates.
+    fn copied(&mut self, id: NodeId, index: Index, entries: &[Entry<S::Command>]) -> Checked {
+        let answered = self.committed.len();
+        if index.0 > answered as u64 {
+            let story =
+                format!("{id} was given the state after update {index}, and {answered} were answered");
+            return Err(Violation::new(name::IN_PROCESS, story));
+        }
+        self.begins_with(id, index, entries.iter());
+        self.blank.remove(&id);
+        Ok(())
     }
 
     fn decided(&mut self, configuration: &Configuration) -> Checked {

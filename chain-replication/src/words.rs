@@ -28,6 +28,8 @@ impl<S: StateMachine<Command: fmt::Display>> fmt::Display for ChainMessage<S> {
             Body::State { index, entries, .. } => {
                 write!(f, "state after {} e{epoch}", index.plus(entries.len()))
             }
+            Body::Piece(piece) => write!(f, "state after {}, piece {} e{epoch}", piece.index, piece.number),
+            Body::Received { pieces, .. } => write!(f, "has {pieces} pieces e{epoch}"),
             Body::VersionQuery { .. } => write!(f, "which version? e{epoch}"),
             Body::Version { acked, .. } => write!(f, "version {acked} e{epoch}"),
             Body::Call { command, .. } => write!(f, "call {}", **command),

@@ -5,6 +5,7 @@ mod laws;
 mod bad_input;
 mod dialogues;
 mod joins_under_load;
+mod large_state;
 mod rejoins;
 mod watched;
 mod script;

@@ -133,6 +133,8 @@ impl Words for Along {
             }
             Body::Ack { acked, has } => format!("the tail has {acked}, I have {has}"),
             Body::State { index, entries, .. } => format!("after {index}, and {} more", entries.len()),
+            Body::Piece(piece) => format!("piece {}", piece.number),
+            Body::Received { pieces, .. } => format!("{pieces} pieces"),
             Body::Version { acked, .. } => format!("{acked}"),
             Body::Call { caller, command } => format!("{}#{}: {}", caller.client, caller.number, **command),
             Body::Configured(configuration) | Body::Welcome { configuration, .. } => {
@@ -154,6 +156,7 @@ impl Words for Along {
             Record::Updated { entries } => format!("{} more", entries.len()),
             Record::Committed { index } => format!("clean up to {index}"),
             Record::Restored { .. } => "the state, in place of all it had".into(),
+            Record::Piece(_) => "a piece of the state".into(),
             Record::HandedOver => "handed over".into(),
             Record::Configured(configuration) => tell_configuration(configuration),
             Record::Booted { .. } | Record::Named { .. } | Record::Decided(_) => return None,

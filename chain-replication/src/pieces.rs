@@ -1,0 +1,146 @@
+//! A large state goes to the server that joins in pieces, so that neither server falls silent and is taken for dead.
+//!
+//! The tail freezes a copy of its state, and sends one piece for each receipt. The server that joins builds the state in place of its
+//! own. Nobody needs that one any more:
+//!
+//! 1. The chain of this epoch answers. So the master can go back to no chain that has this server (`Configurations::base`).
+//! 2. The server has no copy of this epoch yet. So it has acknowledged nothing, and no tail has handed over to it.
+//!
+//! Where either does not hold, the state goes in one message.
+use alloc::{boxed::Box, sync::Arc, vec::Vec};
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{ClientId, Effects, NodeId, Replicated, StateMachine, fill_piece};
+
+use crate::{Body, Chain, ChainEvent, Entry, Index, Record};
+
+/// A state of more bytes than this goes in pieces.
+const LARGE: usize = 8 << 20;
+const PIECE_BYTES: usize = 1 << 20;
+
+/// A part of the state after the update `index`. All pieces but the last are the same whenever that state is cut.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(bound = "")]
+pub struct StatePiece<S: StateMachine> {
+    pub index: Index,
+    /// The first piece has the number 0.
+    pub number: u64,
+    /// The next of [`StateMachine::commands_after`].
+    pub commands: Vec<S::Command>,
+    /// The next sessions: a client, and the number and the result of its latest call.
+    pub sessions: Vec<(ClientId, u64, S::Output)>,
+    /// Only the last piece has this, and nothing else: the updates that follow `index`.
+    pub entries: Option<Arc<[Entry<S::Command>]>>,
+}
+
+/// The state that a tail is sending.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Transfer<S: StateMachine> {
+    frozen: Replicated<S>,
+    entries: Arc<[Entry<S::Command>]>,
+    /// The piece that awaits its receipt, and the last command and client up to its end.
+    piece: Arc<StatePiece<S>>,
+    after: (Option<S::Command>, Option<ClientId>),
+}
+
+impl<S: StateMachine> Transfer<S> {
+    /// Cuts the first piece, or the one after the present one.
+    fn cut(&mut self, number: u64) {
+        if number == 0 {
+            self.after = (None, None);
+        }
+        let (command, client) = self.after.clone();
+        let (commands, _) =
+            fill_piece(self.frozen.state_machine().commands_after(command.as_ref()), PIECE_BYTES);
+        let sessions =
+            self.frozen.sessions_after(client).map(|(client, call, output)| (client, call, output.clone()));
+        let (sessions, _) = fill_piece(sessions, PIECE_BYTES);
+        self.after = (commands.last().cloned().or(command), sessions.last().map(|it| it.0).or(client));
+        let entries = (commands.is_empty() && sessions.is_empty()).then(|| self.entries.clone());
+        self.piece = Arc::new(StatePiece { index: self.piece.index, number, commands, sessions, entries });
+    }
+}
+
+/// The tail's side.
+impl<S: StateMachine> Chain<S> {
+    pub(crate) fn sends_pieces(&self) -> bool {
+        self.configuration.serves && self.link.has.is_none() && self.state_machine().size() > Some(LARGE)
+    }
+
+    /// Begins a transfer, or sends its present piece again.
+    pub(crate) fn send_piece(&mut self, joining: NodeId, out: &mut Effects<Self>) {
+        let mut transfer = self.transfer.take().unwrap_or_else(|| {
+            self.begin_to_catch_up(joining, out);
+            let none = StatePiece {
+                index: self.acked(),
+                number: 0,
+                commands: Vec::new(),
+                sessions: Vec::new(),
+                entries: None,
+            };
+            let (frozen, entries) = (self.replicated().clone(), self.sent().cloned().collect());
+            Box::new(Transfer { frozen, entries, piece: Arc::new(none), after: (None, None) })
+        });
+        if transfer.piece.number == 0 {
+            transfer.cut(0);
+        }
+        self.send(joining, Body::Piece(transfer.piece.clone()), out);
+        self.transfer = Some(transfer);
+    }
+
+    /// A server that has no piece has restarted, and the transfer begins again. If that word was a late one, the server passes over the
+    /// pieces that it has.
+    pub(crate) fn on_received(&mut self, from: NodeId, index: Index, pieces: u64, out: &mut Effects<Self>) {
+        let is_joining = self.configuration.is_joining(from);
+        let Some(transfer) = self.transfer.as_mut().filter(|it| is_joining && it.piece.index == index) else {
+            return;
+        };
+        match transfer.piece.number {
+            sent if pieces > sent && transfer.piece.entries.is_none() => transfer.cut(sent + 1),
+            1.. if pieces == 0 => transfer.cut(0),
+            _ => return,
+        }
+        let piece = transfer.piece.clone();
+        self.link.moved = true;
+        self.send(from, Body::Piece(piece), out);
+    }
+
+    pub(crate) fn end_transfer(&mut self, out: &mut Effects<Self>) {
+        if let Some(transfer) = self.transfer.take() {
+            out.discard(Arc::new(transfer));
+        }
+    }
+}
+
+/// The side of the server that joins.
+impl<S: StateMachine> Chain<S> {
+    /// A tail that has restarted sends a later state, which takes the place of the pieces so far.
+    pub(crate) fn on_piece(&mut self, from: NodeId, piece: &Arc<StatePiece<S>>, out: &mut Effects<Self>) {
+        let (index, updates) = (piece.index, piece.entries.as_ref().map_or(0, |entries| entries.len()));
+        let is_for_me = self.configuration.is_joining(self.id) && self.configuration.is_tail(from);
+        if !is_for_me || !self.configuration.serves || index.0.checked_add(updates as u64).is_none() {
+            return out.note(ChainEvent::IgnoredNonsense { from });
+        }
+        if self.has_copy() {
+            return self.acknowledge(out);
+        }
+        let mut pieces = match self.received {
+            Some((of, _)) if of > index => return,
+            Some((of, pieces)) if of == index => pieces,
+            _ => 0,
+        };
+        if piece.number == pieces {
+            pieces += 1;
+            self.received = Some((index, pieces));
+            if piece.entries.is_some() {
+                out.note(ChainEvent::Restored { epoch: self.epoch(), index: index.plus(updates) });
+            }
+            self.persistent.write(Record::Piece(piece.clone()), out);
+        }
+        if self.has_copy() {
+            self.acknowledge(out)
+        } else {
+            self.send(from, Body::Received { index, pieces }, out)
+        }
+    }
+}

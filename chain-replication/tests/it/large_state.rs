@@ -1,0 +1,81 @@
+//! A large state reaches the server that joins in pieces, whatever is lost on the way and whoever restarts.
+use synod_chain_replication::{Body, Config, Record, Timer};
+use synod_kv::{Command, Value};
+use synod_protocol::weight;
+
+use crate::cluster::{Cluster, config, done, put};
+
+/// n1 has 10 MB, and n2 is to join with an older state.
+fn joining(least: usize) -> Cluster {
+    let mut cluster = Cluster::with(Config { least, ..config(2) });
+    for key in 0..20 {
+        let value = Value::Text(key.to_string().repeat(if key < 10 { 500_000 } else { 250_000 }));
+        assert_eq!(cluster.ask(1, key as u32 + 1, 1, Command::Put { key, value }), [done()]);
+    }
+    cluster.reconfigure(&[1]);
+    cluster.ask(1, 30, 1, put(0, 7));
+    cluster.detect(&[1, 2]);
+    cluster
+}
+
+fn pieces(cluster: &Cluster) -> usize {
+    cluster.records(2).iter().filter(|record| matches!(record, Record::Piece(_))).count()
+}
+
+fn deliver_pieces(cluster: &mut Cluster, count: usize) {
+    while pieces(cluster) < count {
+        if cluster.network.is_empty() {
+            cluster.fire(1, Timer::Resend);
+        } else {
+            cluster.deliver_one(|_| true);
+        }
+    }
+}
+
+#[track_caller]
+fn check_joins(cluster: &mut Cluster) {
+    for _ in 0..4 {
+        cluster.deliver();
+        cluster.fire(1, Timer::Resend);
+    }
+    assert_eq!(cluster.decided().1, [1, 2]);
+    assert!(cluster.node(1).replicated() == cluster.node(2).replicated(), "the states differ");
+}
+
+#[test]
+fn no_record_has_much_more_than_a_piece() {
+    let mut cluster = joining(1);
+    deliver_pieces(&mut cluster, 3);
+    cluster.call(1, 31, 1, put(19, 8));
+    check_joins(&mut cluster);
+    assert_eq!(pieces(&cluster), 8);
+    assert!(cluster.records(2).iter().all(|record| weight(record) < 2 << 20));
+}
+
+#[test]
+fn a_transfer_survives_losses_copies_and_restarts() {
+    for restarts in [None, Some(1), Some(2)] {
+        let mut cluster = joining(1);
+        deliver_pieces(&mut cluster, 2);
+        cluster.deliver_link(2, 1);
+        let late = std::mem::take(&mut cluster.network);
+        assert!(late.iter().any(|it| matches!(it.message.body, Body::Piece(_))));
+        cluster.call(1, 31, 1, Command::Delete { key: 1 });
+        if let Some(id) = restarts {
+            cluster.crash(id);
+            cluster.restart(id);
+        }
+        deliver_pieces(&mut cluster, 4);
+        cluster.network.extend(late);
+        cluster.network.extend_from_within(..);
+        check_joins(&mut cluster);
+    }
+}
+
+/// The master may yet go back to n2, which was in the last chain that answered.
+#[test]
+fn a_server_keeps_its_state_while_the_chain_is_too_short_to_answer() {
+    let mut cluster = joining(2);
+    check_joins(&mut cluster);
+    assert_eq!(pieces(&cluster), 0);
+}
