@@ -1,5 +1,5 @@
 //! What must survive a crash, and the records that change it.
-use alloc::{collections::BTreeMap, sync::Arc};
+use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Durable, Image, StateMachine};
@@ -88,5 +88,24 @@ impl<S: StateMachine> Durable for Acceptor<S> {
                 self.snapshot = Some(snapshot.clone());
             }
         }
+    }
+
+    /// The votes may weigh as much as the snapshot, so a checkpoint writes them apart from it, in runs of one ballot.
+    fn split(&self) -> Option<(Self, Vec<Record<S>>)> {
+        const RUN: usize = 256;
+        if self.votes.len() <= RUN {
+            return None;
+        }
+        let votes: Vec<_> = self.votes.iter().collect();
+        let runs =
+            votes.chunk_by(|(slot, vote), (next, its)| slot.next() == **next && vote.ballot == its.ballot);
+        let voted = runs.flat_map(|run| run.chunks(RUN)).map(|run| Record::Voted {
+            ballot: run[0].1.ballot,
+            first: *run[0].0,
+            values: run.iter().map(|(_, vote)| vote.value.clone()).collect(),
+            chosen: self.chosen,
+        });
+        let first = Acceptor { votes: BTreeMap::new(), snapshot: self.snapshot.clone(), ..*self };
+        Some((first, voted.chain([Record::Promised(self.promised)]).collect()))
     }
 }

@@ -13,7 +13,12 @@ use synod_protocol::{
 };
 use synod_runtime_log::{Replay, codec, frame};
 
-use crate::{Boot, Context, Encode, Machine, Parcel, Recorder, Status, Tracer, Unbooted, Wire, packet};
+use crate::{
+    Boot, Context, Encode, EncodeParts, Machine, Parcel, Recorder, Status, Tracer, Unbooted, Wire,
+    fragments::{self, Fragments},
+    keeper::Keeper,
+    packet,
+};
 
 /// A node that keeps itself busy lets the server read its sockets after so many steps.
 const STEPS_PER_TICK: usize = 64;
@@ -44,7 +49,10 @@ impl<N: Node> Replay for Replaying<N> {
     }
 
     fn record(&mut self, content: &[u8]) -> Result<(), String> {
-        codec::read(content).map(|record| self.durable.apply(&record))
+        codec::read(content).map(|record| {
+            let record = N::expanded(&self.durable, record);
+            self.durable.apply(&record);
+        })
     }
 }
 
@@ -64,7 +72,8 @@ impl<N: Node> Unbooted for Replaying<N> {
             elections_won: 0,
             events: Vec::new(),
             effects,
-            durable,
+            keeper: Keeper::start(durable),
+            fragments: Fragments::default(),
             frames: Vec::new(),
             written: records,
             synced: records,
@@ -98,8 +107,8 @@ struct Driver<N: Node> {
     elections_won: u64,
     events: Vec<(&'static str, u64)>,
     effects: Effects<N>,
-    /// The fold of all records, for snapshots. The node has one too, and shows it to nobody.
-    durable: N::Durable,
+    keeper: Keeper<N::Durable>,
+    fragments: Fragments,
     /// The records that the server has not taken yet.
     frames: Vec<u8>,
     written: u64,
@@ -186,8 +195,10 @@ impl<N: Node> Driver<N> {
                     }
                 }
                 Effect::Persist(record) => {
-                    frame::append(&mut self.frames, self.written, |bytes| codec::write(bytes, &record));
-                    self.durable.apply(&record);
+                    let (short, before) = (N::shortened(&record), self.frames.len());
+                    let write = |bytes: &mut Vec<u8>| codec::write(bytes, short.as_ref().unwrap_or(&record));
+                    frame::append(&mut self.frames, self.written, write);
+                    self.keeper.apply(record, self.frames.len() - before);
                     self.written += 1;
                 }
                 Effect::SetTimer(timer, after) => {
@@ -206,6 +217,7 @@ impl<N: Node> Driver<N> {
             }
         }
         drop(is_early);
+        self.keeper.free(effects.take_garbage());
         self.effects = effects;
     }
 
@@ -229,6 +241,18 @@ impl<N: Node> Driver<N> {
             }
             Effect::Reply(caller, answer) if caller.via == self.id => {
                 return self.answer(packet, caller, &answer, wire);
+            }
+            Effect::Send(to, message) if codec::rough_length(&message) > fragments::LONG => {
+                let (life, sequence, kind) = (self.life, self.sequence, message.kind().into());
+                let encode = Box::new(move || {
+                    let mut payload = Vec::new();
+                    codec::write(&mut payload, &message);
+                    Parcel { life, sequence, kind, context, payload }
+                });
+                if let Err(why) = self.fragments.send(self.steps.now, to, encode) {
+                    self.steps.emit(Place::Network, None, || What::Dropped { packet, why });
+                }
+                return;
             }
             Effect::Send(to, message) => {
                 let mut payload = Vec::with_capacity(256);
@@ -266,8 +290,21 @@ impl<N: Node> Driver<N> {
         }
     }
 
-    fn next_timer(&self) -> Option<(N::Timer, Time)> {
-        self.timers.iter().min_by_key(|(_, due)| **due).map(|(timer, due)| (*timer, *due))
+    /// Fragments and their receipts are no steps of the node. They take sequence numbers all the same, because those must ascend.
+    fn send_fragments(&mut self, wire: &mut dyn Wire) {
+        for (to, kind, payload) in self.fragments.due(self.steps.now) {
+            self.sequence += 1;
+            let parcel = Parcel {
+                life: self.life,
+                sequence: self.sequence,
+                kind: kind.into(),
+                context: None,
+                payload,
+            };
+            if wire.send(to, parcel).is_err() && kind == fragments::FRAGMENT {
+                self.fragments.give_up(to);
+            }
+        }
     }
 }
 
@@ -280,6 +317,10 @@ impl<N: Node> Machine for Driver<N> {
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
+        if [fragments::FRAGMENT, fragments::RECEIPT].contains(&&*parcel.kind) {
+            let whole = self.fragments.receive(now, from, parcel)?;
+            return whole.map_or(Ok(()), |whole| self.deliver(now, from, &whole, wire));
+        }
         let packet = packet(from, parcel.life, parcel.sequence);
         if parcel.kind == Parcel::ANSWER {
             let (caller, answer) = serde_json::from_slice(&parcel.payload).map_err(|_| "it is no answer")?;
@@ -321,13 +362,17 @@ impl<N: Node> Machine for Driver<N> {
 
     fn tick(&mut self, now: Time, wire: &mut dyn Wire) -> Option<Time> {
         self.steps.now = now;
+        // A timer that sets itself for the same moment does long work in steps, so the server gets a turn between two of them.
+        let mut fired = Vec::new();
         for _ in 0..STEPS_PER_TICK {
             let own = self.to_itself.pop_front();
-            let due = self.next_timer().filter(|(_, due)| *due <= now);
+            let is_due = |(timer, due): &(&N::Timer, &Time)| **due <= now && !fired.contains(*timer);
+            let due = self.timers.iter().filter(is_due).min_by_key(|(_, due)| **due).map(|(timer, _)| *timer);
             if own.is_none() && due.is_none() {
-                return self.next_timer().map(|(_, due)| due);
+                break;
             }
-            if let Some((timer, _)) = due {
+            if let Some(timer) = due {
+                fired.push(timer);
                 self.timers.remove(&timer);
                 self.handle(None, None, &Input::Timer(timer), wire);
             }
@@ -335,7 +380,15 @@ impl<N: Node> Machine for Driver<N> {
                 self.handle(Some(packet), parent, &Input::Message(self.id, message), wire);
             }
         }
-        Some(now)
+        self.send_fragments(wire);
+        let own = (!self.to_itself.is_empty()).then_some(now);
+        self.timers
+            .values()
+            .copied()
+            .chain(own)
+            .chain(self.fragments.next_look(now))
+            .min()
+            .map(|due| due.max(now))
     }
 
     fn flush(&mut self, now: Time) -> io::Result<(Vec<u8>, u64)> {
@@ -346,15 +399,12 @@ impl<N: Node> Machine for Driver<N> {
         Ok((std::mem::take(&mut self.frames), self.written))
     }
 
-    /// Records are removed for good, so a snapshot counts only if it reads back as the very same state.
     fn snapshot(&self) -> Encode {
-        let durable = self.durable.clone();
-        Box::new(move || {
-            let mut bytes = Vec::new();
-            codec::write(&mut bytes, &durable);
-            let is_whole = codec::read::<N::Durable>(&bytes)? == durable;
-            if is_whole { Ok(bytes) } else { Err("the durable state reads back as another one".to_owned()) }
-        })
+        self.keeper.whole()
+    }
+
+    fn snapshot_in_parts(&self) -> EncodeParts {
+        self.keeper.in_parts()
     }
 
     fn status(&self) -> Status {

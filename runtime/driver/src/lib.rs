@@ -5,6 +5,10 @@
 mod machine;
 pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
 
+mod keeper;
+pub use keeper::{EncodeParts, Parts};
+mod fragments;
+
 mod driver;
 pub use driver::Setup;
 

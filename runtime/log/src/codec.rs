@@ -102,6 +102,15 @@ pub fn json_length(value: &impl Serialize) -> u64 {
     writer.json_length()
 }
 
+/// As [`json_length`], as if no text needed escapes. This takes a step for each field, and none for each byte.
+pub fn rough_length(value: &impl Serialize) -> u64 {
+    let mut nothing = Vec::new();
+    let mut writer = Writer::new(&mut nothing, Form::JsonLength);
+    writer.counts_escapes = false;
+    let _ = value.serialize(&mut writer);
+    writer.json_length()
+}
+
 /// Why a value cannot be written or read. One pointer, because every value that is written returns a result.
 #[derive(Debug)]
 struct Unfit(Box<Cow<'static, str>>);

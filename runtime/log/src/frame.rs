@@ -2,7 +2,7 @@
 use crate::crc::crc32c;
 
 /// Length of the payload (4 bytes), checksum of all else (4), number of the record (8), payload.
-const HEADER: usize = 16;
+pub(crate) const HEADER: usize = 16;
 
 /// Appends the frame of a record. Numbers are little-endian.
 pub fn append(bytes: &mut Vec<u8>, number: u64, write_payload: impl FnOnce(&mut Vec<u8>)) {
@@ -32,6 +32,11 @@ pub fn read(bytes: &[u8], start: usize, number: u64, verified: bool) -> Option<F
     let is_sound = word(header, 4) == checksum(frame) && header[8..] == number.to_le_bytes();
     let is_frame = if verified { is_sound } else { length > 0 };
     is_frame.then(|| Frame { payload: &frame[HEADER..], end })
+}
+
+/// The length of the frame that begins with this header.
+pub(crate) fn length(header: &[u8]) -> Option<usize> {
+    (word(header.get(..HEADER)?, 0) as usize).checked_add(HEADER)
 }
 
 fn checksum(frame: &[u8]) -> u32 {

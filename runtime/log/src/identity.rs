@@ -3,8 +3,9 @@ use std::hash::{BuildHasher, RandomState};
 
 use serde::{Deserialize, Serialize};
 
-/// The format of the data folders that this release writes.
-pub const FORMAT: u32 = 1;
+/// The format of the data folders that this release writes. Each file of format 1 is also one of format 2, so to migrate a folder
+/// is to raise its number.
+pub const FORMAT: u32 = 2;
 
 /// The node that wants to open a data folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,9 +52,9 @@ impl Identity {
         }
         let damaged = |error| format!("it is damaged ({error}); restore it, or replace the node's disk");
         let Versioned { format } = serde_json::from_slice(bytes).map_err(damaged)?;
-        if format != FORMAT {
+        if !(1..=FORMAT).contains(&format) {
             return Err(format!(
-                "it has format {format}, and this program reads {FORMAT}: use a later release"
+                "it has format {format}, and this program reads 1 to {FORMAT}: use a later release"
             ));
         }
         let identity: Identity = serde_json::from_slice(bytes).map_err(damaged)?;
@@ -69,7 +70,7 @@ impl Identity {
             Some(said) if said != *disk => Err(format!(
                 "this folder is of the node's disk {disk}; leave --replaced-disk out, or name a higher number to replace it"
             )),
-            _ => Ok(identity),
+            _ => Ok(Identity { format: FORMAT, ..identity }),
         }
     }
 }

@@ -17,4 +17,5 @@ pub use error::LogError;
 mod identity;
 pub use identity::{FORMAT, Identity, Owner};
 mod log;
+mod snapshot_file;
 pub use log::{Log, Opened, Replay, Snapshot};

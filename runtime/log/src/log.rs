@@ -5,8 +5,9 @@
 use std::{io, path::PathBuf, sync::Arc};
 
 use crate::{
-    File, Folder, Identity, LogError, Owner, frame,
+    File, Folder, Identity, LogError, Owner,
     segment::{self, Damage, FRAMES, Position},
+    snapshot_file,
 };
 
 const IDENTITY: &str = "identity";
@@ -117,7 +118,7 @@ impl Log {
         self.bytes_since_snapshot
     }
 
-    /// Appends [frames](frame::append) and makes them durable with one sync. The log has `records` records then.
+    /// Appends [frames](crate::frame::append) and makes them durable with one sync. The log has `records` records then.
     ///
     /// # Errors
     /// The disk is full, or has failed.
@@ -189,14 +190,23 @@ impl Snapshot {
     /// # Errors
     /// The disk is full or has failed, or the state is too large for a frame. The log is whole in either case.
     pub fn write(self, content: &[u8]) -> Result<(), LogError> {
-        let (at, name) = (&*self.folder, name(SNAPSHOT, self.records));
-        if u32::try_from(content.len()).is_err() {
-            return Err(disk(at, &name)(io::Error::other("a snapshot can have 4 GiB at most")));
-        }
-        let mut bytes = Vec::new();
-        frame::append(&mut bytes, self.records, |bytes| bytes.extend(content));
-        write_aside(at, &name, &|file| file.write(0, &bytes))?;
-        remove_replaced(at, self.records)
+        self.write_in_parts(&mut std::iter::once(Ok(content.to_vec()))).map(drop)
+    }
+
+    /// As [`write`](Snapshot::write), with one part in memory at a time. A boot hands the first part to [`Replay::snapshot`], and the
+    /// others to [`Replay::record`]. Returns the length of all parts.
+    ///
+    /// # Errors
+    /// Those of `write`, or a part could not be made.
+    pub fn write_in_parts(
+        self,
+        parts: &mut dyn Iterator<Item = Result<Vec<u8>, String>>,
+    ) -> Result<u64, LogError> {
+        let (at, mut bytes) = (&*self.folder, 0);
+        write_aside(at, &name(SNAPSHOT, self.records), &mut |file| {
+            snapshot_file::write(file, self.records, parts).map(|written| bytes = written)
+        })?;
+        remove_replaced(at, self.records).map(|()| bytes)
     }
 }
 
@@ -225,11 +235,11 @@ fn identify(at: &dyn Folder, owner: &Owner) -> Result<Identity, LogError> {
 
 fn write_identity(at: &dyn Folder, identity: &Identity) -> Result<(), LogError> {
     let text = serde_json::to_string(identity).expect("it has numbers and texts") + "\n";
-    write_aside(at, IDENTITY, &|file| file.write(0, text.as_bytes()))
+    write_aside(at, IDENTITY, &mut |file| file.write(0, text.as_bytes()))
 }
 
 fn make_segment(at: &dyn Folder, first: u64) -> Result<(), LogError> {
-    write_aside(at, &name(SEGMENT, first), &|file| {
+    write_aside(at, &name(SEGMENT, first), &mut |file| {
         file.write(0, &[0; FRAMES])?;
         segment::mark(file, first)
     })
@@ -271,11 +281,8 @@ fn check_last(file: &dyn File) -> Result<(), Damage> {
 
 fn read_snapshot(at: &dyn Folder, records: u64, replay: &mut dyn Replay) -> Result<u64, LogError> {
     let name = name(SNAPSHOT, records);
-    let bytes = read(at, &name)?;
-    let frame = frame::read(&bytes, 0, records, true).ok_or("its length or checksum is wrong".to_owned());
-    let replayed = frame.and_then(|frame| replay.snapshot(frame.payload));
-    replayed.map_err(|what| damaged(at, &name)(Damage { offset: 0, what }))?;
-    Ok(bytes.len() as u64)
+    let file = at.open(&name).map_err(disk(at, &name))?;
+    snapshot_file::read(&*file, records, replay).map_err(disk(at, &name))?.map_err(damaged(at, &name))
 }
 
 /// Removes the segments and snapshots before this record, and snapshots that a crash left unfinished.
@@ -291,10 +298,10 @@ fn remove_replaced(at: &dyn Folder, records: u64) -> Result<(), LogError> {
 fn write_aside(
     at: &dyn Folder,
     name: &str,
-    fill: &dyn Fn(&mut dyn File) -> io::Result<()>,
+    fill: &mut dyn FnMut(&mut dyn File) -> io::Result<()>,
 ) -> Result<(), LogError> {
     let aside = format!("{name}{ASIDE}");
-    let write = || {
+    let mut write = || {
         let mut file = at.open(&aside)?;
         file.cut(0)?;
         fill(&mut *file)?;

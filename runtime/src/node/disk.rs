@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use synod_runtime_driver::Encode;
+use synod_runtime_driver::EncodeParts;
 use synod_runtime_log::{Log, LogError};
 use tokio::sync::{mpsc::UnboundedSender, oneshot};
 
@@ -19,7 +19,7 @@ const LOOK: Duration = Duration::from_millis(250);
 
 enum Job {
     Write { frames: Vec<u8>, records: u64 },
-    Snapshot(Encode),
+    Snapshot(EncodeParts),
 }
 
 pub(super) enum Report {
@@ -94,7 +94,7 @@ impl Disk {
     }
 
     /// The state must be that of exactly the records that were handed to [`Disk::write`].
-    pub(super) fn snapshot(&mut self, state: Encode) {
+    pub(super) fn snapshot(&mut self, state: EncodeParts) {
         (self.writing, self.log_bytes) = (Some(std::mem::take(&mut self.asking)), 0);
         let _ = self.jobs.send(Job::Snapshot(state));
     }
@@ -211,10 +211,14 @@ fn work(
             Ok(Job::Snapshot(encode)) => log.begin_snapshot().map(|snapshot| {
                 let control = control.clone();
                 thread::spawn(move || {
-                    let records = snapshot.records();
-                    let written = encode().and_then(|content| {
-                        snapshot.write(&content).map_err(|error| error.to_string())?;
-                        Ok(SnapshotResponse { records, bytes: content.len() as u64 })
+                    let (records, began) = (snapshot.records(), Instant::now());
+                    let written = snapshot.write_in_parts(&mut *encode()).map_err(|error| error.to_string());
+                    let written = written.map(|bytes| {
+                        let seconds = began.elapsed().as_secs_f64();
+                        tracing::info!(
+                            "a snapshot of {records} records is written: {bytes} bytes in {seconds:.3} s"
+                        );
+                        SnapshotResponse { records, bytes }
                     });
                     let _ = control.send(Control::Disk(Report::Snapshot(written)));
                 });

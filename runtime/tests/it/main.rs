@@ -2,6 +2,7 @@
 mod adder;
 mod driver;
 mod context;
+mod long_messages;
 mod merge;
 mod config;
 mod served;

@@ -25,13 +25,14 @@ pub(super) struct Writer<'a> {
     json_length: usize,
     /// The last value was a text. Any other needs quotes where it is the key of a map.
     is_text: bool,
+    pub(super) counts_escapes: bool,
 }
 
 type Written = Result<(), Unfit>;
 
 impl<'a> Writer<'a> {
     pub(super) fn new(bytes: &'a mut Vec<u8>, form: Form) -> Self {
-        Writer { bytes, form, json_length: 0, is_text: false }
+        Writer { bytes, form, json_length: 0, is_text: false, counts_escapes: true }
     }
 
     pub(super) fn json_length(&self) -> u64 {
@@ -142,7 +143,7 @@ impl<'a> Writer<'a> {
     }
 
     fn json_text(&mut self, text: &str) {
-        let escapes: usize = text.bytes().map(escape).sum();
+        let escapes: usize = if self.counts_escapes { text.bytes().map(escape).sum() } else { 0 };
         self.json_length += text.len() + escapes + "\"\"".len();
         self.is_text = true;
     }

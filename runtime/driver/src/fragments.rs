@@ -1,0 +1,162 @@
+//! A message that is too long for one parcel travels in fragments, whatever its algorithm.
+//!
+//! Another thread encodes the message. Each fragment waits for the receipt of the one before, so that other messages pass in between.
+//! One long message at a time is under way to a peer, and further ones are lost meanwhile, which the contract allows: they are mostly
+//! the same state, sent again.
+use std::{collections::BTreeMap, sync::mpsc, thread, time::Duration};
+
+use synod_protocol::{Loss, NodeId, Time};
+use synod_runtime_log::{codec, frame};
+
+use crate::{Context, Parcel};
+
+/// The kinds of these parcels. No message is called so, because names of messages have no blank.
+pub(crate) const FRAGMENT: &str = "a fragment";
+pub(crate) const RECEIPT: &str = "a receipt";
+
+/// A message is long if its [`codec::rough_length`] exceeds this. A parcel may have 64 MiB.
+pub(crate) const LONG: u64 = 48 << 20;
+/// A record can have no more, so no receiver could store a longer message.
+const MOST_BYTES: u64 = u32::MAX as u64;
+const FRAGMENT_BYTES: usize = 2 << 20;
+
+/// A transfer without progress for this long has lost a parcel, or its peer.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// The driver asks at this interval whether a message is encoded.
+const LOOK: Duration = Duration::from_millis(5);
+
+/// A fragment begins with a frame of this: the message's sequence, kind, `traceparent` and length, and the fragment's offset.
+type Label = (u64, String, String, u64, usize);
+
+#[derive(Default)]
+pub(crate) struct Fragments {
+    outgoing: BTreeMap<NodeId, (Time, Outgoing)>,
+    incoming: BTreeMap<NodeId, (Time, Parcel)>,
+    due: Vec<(NodeId, &'static str, Vec<u8>)>,
+}
+
+enum Outgoing {
+    Encoding(mpsc::Receiver<Parcel>),
+    /// The receipt for the bytes up to `sent` is awaited.
+    Sending {
+        parcel: Parcel,
+        sent: usize,
+    },
+}
+
+impl Fragments {
+    /// # Errors
+    /// Another long message is under way to this peer, or no thread can be started.
+    pub(crate) fn send(
+        &mut self,
+        now: Time,
+        to: NodeId,
+        encode: Box<dyn FnOnce() -> Parcel + Send>,
+    ) -> Result<(), Loss> {
+        if self.outgoing.contains_key(&to) {
+            return Err(Loss::Lost);
+        }
+        let (done, encoded) = mpsc::channel();
+        thread::Builder::new().spawn(move || drop(done.send(encode()))).map_err(|_| Loss::Lost)?;
+        self.outgoing.insert(to, (now, Outgoing::Encoding(encoded)));
+        Ok(())
+    }
+
+    pub(crate) fn give_up(&mut self, to: NodeId) {
+        self.outgoing.remove(&to);
+    }
+
+    /// Returns the receiver, the kind and the payload of each parcel that is to leave now.
+    pub(crate) fn due(&mut self, now: Time) -> Vec<(NodeId, &'static str, Vec<u8>)> {
+        self.incoming.retain(|_, (heard, _)| now < heard.after(PATIENCE));
+        self.outgoing.retain(|to, (heard, outgoing)| match outgoing {
+            Outgoing::Encoding(encoded) => match encoded.try_recv() {
+                Ok(parcel) => {
+                    let (fragment, sent) = fragment(&parcel, 0);
+                    self.due.push((*to, FRAGMENT, fragment));
+                    (*heard, *outgoing) = (now, Outgoing::Sending { parcel, sent });
+                    true
+                }
+                Err(error) => error == mpsc::TryRecvError::Empty,
+            },
+            Outgoing::Sending { .. } => now < heard.after(PATIENCE),
+        });
+        std::mem::take(&mut self.due)
+    }
+
+    /// Says when [`due`](Fragments::due) should be called again at the latest.
+    pub(crate) fn next_look(&self, now: Time) -> Option<Time> {
+        (!self.outgoing.is_empty()).then(|| now.after(LOOK))
+    }
+
+    /// Takes a fragment or a receipt, and returns the message that it completes.
+    ///
+    /// # Errors
+    /// The parcel is neither.
+    pub(crate) fn receive(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        parcel: &Parcel,
+    ) -> Result<Option<Parcel>, String> {
+        if parcel.kind == RECEIPT {
+            return codec::read(&parcel.payload)
+                .map(|receipt| self.on_receipt(now, from, receipt))
+                .map(|()| None);
+        }
+        let label = frame::read(&parcel.payload, 0, 0, true).ok_or("the fragment has no label")?;
+        let (sequence, kind, traceparent, length, offset): Label = codec::read(label.payload)?;
+        let data = &parcel.payload[label.end..];
+        let end = (offset as u64).saturating_add(data.len() as u64);
+        if length > MOST_BYTES || end > length || [FRAGMENT, RECEIPT].contains(&&*kind) {
+            return Err("the fragment is no part of a message".to_owned());
+        }
+        let (life, context) = (parcel.life, Context::parse(&traceparent));
+        let mut whole = match self.incoming.remove(&from) {
+            _ if offset == 0 => Parcel { life, sequence, kind: kind.into(), context, payload: Vec::new() },
+            Some((_, it)) if (it.life, it.sequence, it.payload.len()) == (life, sequence, offset) => it,
+            // This node has restarted since the first fragment. A receipt for nothing ends the transfer.
+            _ => {
+                self.acknowledge(from, (life, sequence, 0));
+                return Ok(None);
+            }
+        };
+        whole.payload.extend_from_slice(data);
+        self.acknowledge(from, (life, sequence, whole.payload.len()));
+        if end == length {
+            return Ok(Some(whole));
+        }
+        self.incoming.insert(from, (now, whole));
+        Ok(None)
+    }
+
+    fn acknowledge(&mut self, to: NodeId, receipt: (u64, u64, usize)) {
+        let mut payload = Vec::new();
+        codec::write(&mut payload, &receipt);
+        self.due.push((to, RECEIPT, payload));
+    }
+
+    fn on_receipt(&mut self, now: Time, from: NodeId, (life, sequence, received): (u64, u64, usize)) {
+        let Some((heard, Outgoing::Sending { parcel, sent })) = self.outgoing.get_mut(&from) else { return };
+        if (life, sequence) != (parcel.life, parcel.sequence) {
+            return;
+        }
+        if received != *sent || received == parcel.payload.len() {
+            return self.give_up(from);
+        }
+        let (next, end) = fragment(parcel, received);
+        (*heard, *sent) = (now, end);
+        self.due.push((from, FRAGMENT, next));
+    }
+}
+
+/// Returns the fragment at this offset, and where it ends.
+fn fragment(parcel: &Parcel, offset: usize) -> (Vec<u8>, usize) {
+    let Parcel { sequence, kind, context, payload, .. } = parcel;
+    let traceparent = context.as_ref().map(ToString::to_string).unwrap_or_default();
+    let label: Label = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
+    let (mut bytes, end) = (Vec::new(), payload.len().min(offset + FRAGMENT_BYTES));
+    frame::append(&mut bytes, 0, |bytes| codec::write(bytes, &label));
+    bytes.extend_from_slice(&payload[offset..end]);
+    (bytes, end)
+}

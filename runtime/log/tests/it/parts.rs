@@ -1,0 +1,96 @@
+//! A snapshot of several parts is read back whole, or the folder is refused.
+use std::sync::Arc;
+
+use synod_runtime_log::{FORMAT, Folder, Log, LogError, Opened, Owner, Replay, frame};
+
+use crate::disk::Disk;
+
+const SNAPSHOT: &str = "snapshot-00000000000000000001";
+
+#[derive(Default)]
+struct Seen(Vec<String>);
+
+impl Replay for Seen {
+    fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
+        self.0.push(format!("state {}", String::from_utf8_lossy(content)));
+        Ok(())
+    }
+
+    fn record(&mut self, content: &[u8]) -> Result<(), String> {
+        self.0.push(String::from_utf8_lossy(content).into());
+        Ok(())
+    }
+}
+
+fn open(disk: &Disk) -> Result<(Opened, Vec<String>), LogError> {
+    let owner = Owner { cluster: "test".into(), algorithm: "parts".into(), node: 1, replaced_disk: None };
+    let mut seen = Seen::default();
+    Ok((Log::open(Arc::new(disk.clone()), &owner, 3_000, &mut seen)?, seen.0))
+}
+
+/// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part that cannot be made.
+fn write(disk: &Disk, parts: &[Option<&str>]) -> Result<u64, LogError> {
+    let (mut log, mut frames) = (open(disk)?.0.log, Vec::new());
+    frame::append(&mut frames, 0, |bytes| bytes.extend(b"old"));
+    log.commit(&frames, 1)?;
+    let mut parts = parts.iter().map(|part| part.map(Vec::from).ok_or("it is unwritable".to_owned()));
+    log.begin_snapshot()?.write_in_parts(&mut parts)
+}
+
+const PARTS: &[Option<&str>] = &[Some("a"), Some("bb"), Some("c")];
+
+#[test]
+fn a_crash_at_any_operation_leaves_the_records_or_all_parts() {
+    let mut outcomes = std::collections::BTreeSet::new();
+    for operations in 0..60 {
+        let disk = Disk::default();
+        disk.state().left = Some(operations);
+        let written = write(&disk, PARTS);
+        disk.lose_power(operations);
+        disk.state().left = None;
+        let seen = open(&disk).expect("it opens").1.join(", ");
+        assert!(written.is_err() || seen == "state a, bb, c", "{operations}: {seen}");
+        outcomes.insert(seen);
+    }
+    assert_eq!(Vec::from_iter(outcomes), ["", "old", "state a, bb, c"]);
+}
+
+#[test]
+fn a_part_that_cannot_be_made_leaves_the_records() {
+    let disk = Disk::default();
+    assert!(write(&disk, &[Some("a"), Some("b"), None]).is_err());
+    assert_eq!(open(&disk).expect("it opens").1, ["old"]);
+}
+
+#[test]
+fn a_snapshot_that_is_cut_or_changed_anywhere_is_refused() {
+    let disk = Disk::default();
+    assert_eq!(write(&disk, PARTS).expect("the disk works"), 4);
+    let mut file = disk.open(SNAPSHOT).expect("it is there");
+    let whole = file.read(0..usize::MAX).expect("it is read").into_owned();
+    for at in 0..whole.len() {
+        let mut changed = whole.clone();
+        changed[at] ^= 1;
+        for damaged in [&whole[..at], &changed] {
+            file.cut(0).and_then(|()| file.write(0, damaged)).expect("it is written");
+            assert!(matches!(open(&disk), Err(LogError::Damaged { .. })), "{at}");
+        }
+    }
+}
+
+#[test]
+fn a_folder_of_format_1_is_migrated_and_a_later_one_is_refused() {
+    let disk = Disk::default();
+    write(&disk, &[Some("a")]).expect("the disk works");
+    let identity = || disk.open("identity").expect("it is there");
+    let text = || String::from_utf8_lossy(&identity().read(0..999).expect("it is read")).into_owned();
+    let set_format = |format: u32| {
+        let other = text().replace(&format!("\"format\":{FORMAT}"), &format!("\"format\":{format}"));
+        assert_ne!(other, text());
+        identity().write(0, other.as_bytes()).expect("it is written");
+    };
+    set_format(1);
+    assert_eq!(open(&disk).expect("it opens").1, ["state a"]);
+    set_format(FORMAT + 1);
+    assert!(matches!(open(&disk), Err(LogError::Foreign { .. })));
+}
