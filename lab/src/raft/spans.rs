@@ -133,6 +133,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             Body::AppendEntries(append) => append.entries.iter().filter_map(call).collect(),
             Body::ReadIndexReply { caller, .. } => vec![Story::call(caller.client, caller.number)],
             Body::InstallSnapshot(chunk) => vec![snapshot(from, to, chunk.head.last.last_log_index)],
+            Body::InstallPiece(piece) => vec![snapshot(from, to, piece.index())],
             Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { is_successor: true, .. } => {
                 self.election(from, message.term).into_iter().collect()
             }

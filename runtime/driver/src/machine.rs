@@ -79,6 +79,12 @@ pub trait Machine {
     /// Takes a copy of the state that all records so far come to.
     fn snapshot(&self) -> Encode;
 
+    /// As [`snapshot`](Machine::snapshot), for a state that is too large to be encoded at once.
+    fn snapshot_in_parts(&self) -> crate::EncodeParts {
+        let encode = self.snapshot();
+        Box::new(move || Box::new(std::iter::once(encode())))
+    }
+
     fn status(&self) -> Status;
 
     /// How many outputs wait for the disk.

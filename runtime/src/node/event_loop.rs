@@ -204,7 +204,7 @@ impl EventLoop {
         let (frames, records) = self.machine.flush(self.now()).map_err(unrecorded)?;
         self.disk.write(frames, records);
         if self.disk.wants_snapshot() {
-            self.disk.snapshot(self.machine.snapshot());
+            self.disk.snapshot(self.machine.snapshot_in_parts());
         }
         if self.outputs.calls.needs_numbers() {
             self.outputs.calls.numbers = self.meta.reserve_numbers()?;
