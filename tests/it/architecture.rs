@@ -76,7 +76,7 @@ const HOUSE: &[Room] = &[
     room(
         "kv",
         Only(&["protocol", "linearizability"]),
-        &["serde"],
+        &["serde", "sha2"],
         "an application, and its sequential model",
     ),
     room(
