@@ -1,4 +1,6 @@
 //! A call of the store as an operation of a history.
+use alloc::{format, vec::Vec};
+
 use synod_linearizability as lin;
 use synod_protocol::{ClientId, Time};
 
@@ -6,8 +8,10 @@ use crate::{Command, Op, Output, Value};
 
 /// The operation that a client saw; `returned` is `None` if no answer ever came. Times in nanoseconds.
 ///
-/// The checker's model has one key at a time, and no limits. A listing, a refused write and a failed compare-and-set of an absent key
-/// therefore become reads of the key `"not judged"`: the checker confirms that they changed nothing, and does not judge their answers.
+/// A refused write becomes a read of the key `"refused"`, so the checker confirms that the write has changed nothing.
+///
+/// The checker's model cannot express an answered listing, a compare-and-set of an absent key that is not known to have succeeded, or a
+/// page or refusal that does not fit its command. Such a call becomes an operation that no store has, and the checker refuses the history.
 pub fn operation(
     client: ClientId,
     command: &Command,
@@ -15,16 +19,23 @@ pub fn operation(
     returned: Option<(Time, &Output)>,
 ) -> lin::Operation {
     let call = |op| lin::Operation::called(u64::from(client.0), called.0, op);
-    let (op, answer) = (op_of(command), returned.map(|(_, output)| output));
-    let output = match (&op, answer) {
-        (Some(lin::Op::GetAndSet(_)), Some(Output::Set(was_set))) => was_set.then_some(lin::Output::Null),
-        (_, Some(output)) => output_of(output),
-        (_, None) => Some(lin::Output::Null),
+    let on_key = |op| call(op).on(command.key().cast_signed());
+    let no_effect = || (call(lin::Op::Get).on("refused"), lin::Output::Null);
+    let judged = match (op_of(command), returned.map(|(_, output)| output)) {
+        (None, None) => Some(no_effect()),
+        (Some(lin::Op::Get), Some(Output::Refused(_))) | (None, Some(_)) => None,
+        (Some(_), Some(Output::Refused(_))) => Some(no_effect()),
+        (Some(op @ lin::Op::GetAndSet(_)), answer) => {
+            (answer == Some(&Output::Set(true))).then(|| (on_key(op), lin::Output::Null))
+        }
+        (Some(op), None) => Some((on_key(op), lin::Output::Null)),
+        (Some(op), Some(output)) => output_of(output).map(|output| (on_key(op), output)),
     };
-    let (operation, output) = match op.zip(output) {
-        Some((op, output)) => (call(op).on(command.key().cast_signed()), output),
-        None => (call(lin::Op::Get).on("not judged"), lin::Output::Null),
-    };
+    // No data type answers an `enq` with a list, so even a history of this operation alone is not linearizable.
+    let (operation, output) = judged.unwrap_or_else(|| {
+        let why = format!("the checker cannot judge: {command}");
+        (call(lin::Op::Enq(why.as_str().into())), lin::Output::Array(Vec::new()))
+    });
     match returned {
         None => operation,
         Some((at, _)) => operation.returned(at.0, output),

@@ -64,6 +64,7 @@ proptest! {
                 (Op::Cas { from, to }, old) if *from == old => (Some(to.clone()), Output::Set(true)),
                 (Op::Cas { .. }, old) => (old, Output::Set(false)),
             };
+            let is_judged = !matches!((&op, &due), (Op::Cas { from: None, .. }, Output::Set(false)));
             let (command, before) = (Command::named(&name, op), store.clone());
             if let Some(Value::Text(new)) = new {
                 map.insert(name, new);
@@ -74,7 +75,7 @@ proptest! {
                 prop_assert!(Store::is_read_only(&read));
                 prop_assert!(Store::interferes(&command, &read) || store.query(&read) == before.query(&read));
             }
-            calls.push((command, due));
+            calls.extend(is_judged.then_some((command, due)));
         }
         prop_assert!(matches!(judge(&calls), Verdict::Linearizable { .. }), "{:?}", judge(&calls));
 
@@ -171,4 +172,29 @@ fn a_store_without_names_is_written_and_hashed_as_a_plain_map() {
 fn a_history_shows_an_absent_key_that_is_set_twice() {
     let create = |to| (Command::named("lock", Op::Cas { from: None, to: text(to) }), Output::Set(true));
     assert!(matches!(judge(&[create("a"), create("b")]), Verdict::NotLinearizable(_)));
+}
+
+#[test]
+fn a_history_with_a_call_that_the_model_cannot_express_never_holds() {
+    let holds = |calls: &[(Command, Option<Output>)]| {
+        let operations = calls.iter().zip(0u32..).map(|((command, output), nth)| {
+            let at = 10 * u64::from(nth);
+            operation(ClientId(nth), command, Time(at), output.as_ref().map(|output| (Time(at + 5), output)))
+        });
+        History::new(operations)
+            .is_ok_and(|history| matches!(check(&history, &Options::default()), Verdict::Linearizable { .. }))
+    };
+    let (get, put) = (Command::named("a", Op::Get), Command::named("a", Op::Put(text("x"))));
+    let create = Command::named("a", Op::Cas { from: None, to: text("y") });
+    let (empty, refused) = (Output::Page(Box::default()), Output::Refused(Refusal::NameCollides));
+    let written = (put.clone(), Some(Output::Done));
+    let reads = |value: Option<Value>| (get.clone(), Some(Output::Value(value)));
+
+    assert!(holds(&[(put.clone(), Some(refused.clone())), reads(None), written.clone()]));
+    assert!(!holds(&[(put.clone(), Some(refused.clone())), reads(Some(text("x")))]));
+    assert!(!holds(&[(create.clone(), Some(Output::Set(false)))]), "the key is absent");
+    assert!(!holds(&[written.clone(), (create, None), reads(Some(text("y")))]), "the key is taken");
+    for (command, output) in [(list("", None, 0), empty.clone()), (put, empty), (get.clone(), refused)] {
+        assert!(!holds(&[written.clone(), (command.clone(), Some(output))]), "{command}");
+    }
 }
