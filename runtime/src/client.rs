@@ -186,7 +186,8 @@ impl Connections {
         operation: &Operation,
         deadline: Instant,
     ) -> Result<Outcome, CallError> {
-        self.retry(deadline, |channel| once(channel, Some(session), operation.clone())).await
+        let may_write = !matches!(operation, Operation::Get { .. });
+        self.retry(deadline, may_write, |channel| once(channel, Some(session), operation.clone())).await
     }
 
     /// Any node gives out a session, so a cluster in which none does so soon is not there.
@@ -194,7 +195,7 @@ impl Connections {
         let open =
             |channel| async { Ok(CallsClient::new(channel).open(proto::OpenRequest {}).await?.into_inner()) };
         let soon = deadline.min(Instant::now() + TRY * self.channels.len() as u32);
-        self.retry(soon, open).await.map_err(|error| match error {
+        self.retry(soon, false, open).await.map_err(|error| match error {
             CallError::Unknown(heard) => CallError::Unreachable(heard),
             other => other,
         })
@@ -203,10 +204,11 @@ impl Connections {
     async fn retry<T, F: Future<Output = Result<T, Status>>>(
         &mut self,
         deadline: Instant,
+        may_write: bool,
         attempt: impl Fn(Channel) -> F,
     ) -> Result<T, CallError> {
         // The best news of each node is kept for the error.
-        let mut heard = vec![None; self.channels.len()];
+        let mut heard: Vec<Option<String>> = vec![None; self.channels.len()];
         let mut is_stranger = vec![false; self.channels.len()];
         let mut was_redirected = false;
         while let Some(left) = deadline.checked_duration_since(Instant::now()) {
@@ -216,7 +218,8 @@ impl Connections {
                 Ok(Err(status)) => status,
                 Err(_) => Status::deadline_exceeded("it does not answer"),
             };
-            if let Some(error) = is_final(address, &status) {
+            let may_have_written = may_write && heard.iter().any(Option::is_some);
+            if let Some(error) = is_final(address, &status, may_have_written) {
                 return Err(error);
             }
             // One stranger among the nodes is like a node that is down. An earlier try may have reached the right node at its address.
@@ -244,11 +247,16 @@ impl Connections {
     }
 }
 
-/// The error of a call that no further try can help.
-fn is_final(address: &str, status: &Status) -> Option<CallError> {
-    use Reason::{KeyCollides, NotUpgraded, RequestTooLong, SessionOutdated, StoreFull, ValueTooLong};
+/// The error of a call that no further try can help. `may_have_written`: an earlier try may have taken effect.
+fn is_final(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
+    use Reason::{
+        KeyCollides, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull, ValueTooLong,
+    };
+    let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
-        (_, Some(SessionOutdated)) => Some(CallError::Unknown(format!("\n  {address}: {}", reason(status)))),
+        (_, Some(SessionOutdated)) => unknown(),
+        // A node gives these refusals without knowing the result of an earlier try. The store's own refusals are that result.
+        (Code::Unimplemented, _) | (_, Some(NotUpgraded | SessionExpired)) if may_have_written => unknown(),
         (Code::Unimplemented, _) if status.message().is_empty() => {
             Some(CallError::Refused(format!("{address} has no such call; upgrade all nodes")))
         }
@@ -354,7 +362,7 @@ impl Client {
                 };
                 Ok(KvClient::new(channel).list(request).await?.into_inner())
             };
-            self.connections.retry(deadline, list).await
+            self.connections.retry(deadline, false, list).await
         })
     }
 
@@ -382,5 +390,23 @@ impl Client {
             .runtime
             .block_on(async { AdminClient::new(channel.clone()).snapshot(proto::SnapshotRequest {}).await });
         written.map(Response::into_inner).map_err(|status| reason(&status))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_says_that_nothing_changed_only_if_no_earlier_try_can_have_written() {
+        let is_refused = |status: &Status, may_have_written| {
+            matches!(is_final("n1", status, may_have_written).expect("it is final"), CallError::Refused(_))
+        };
+        let [old, expired, full] =
+            [Reason::NotUpgraded, Reason::SessionExpired, Reason::StoreFull].map(|it| it.status("no", []));
+        for status in [old, expired, Status::unimplemented("")] {
+            assert!(is_refused(&status, false) && !is_refused(&status, true), "{status:?}");
+        }
+        assert!(is_refused(&full, true));
     }
 }
