@@ -58,10 +58,12 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Says whether the JSON of a call is a [`Request::Named`].
-pub(crate) fn is_named(json: &str) -> bool {
+/// Says whether the JSON of a call is a [`Request::Named`] or a [`Request::List`]. A chain passes a listing on to its tail, so an old
+/// node can get one although no log has it.
+pub(crate) fn needs_names(json: &str) -> bool {
     let json: Json = serde_json::from_str(json).unwrap_or_default();
-    json.get("Command").unwrap_or(&json).pointer("/named/op").is_some()
+    let command = json.get("Command").unwrap_or(&json);
+    command.get("named").or(command.get("list")).is_some()
 }
 
 /// Says whether this is the store's answer to a read.
@@ -191,6 +193,20 @@ mod tests {
         assert_eq!(key("7"), 7);
         assert_eq!(key("abc"), 0xba78_16bf_8f01_cfea);
         assert!(key("07") >= 1 << 63 && key("+7") >= 1 << 63);
+    }
+
+    #[test]
+    fn every_spelling_of_a_new_command_waits_for_the_upgrade() {
+        for json in [
+            r#"{"named":["a","delete"]}"#,
+            r#"{"list":{}}"#,
+            r#"{"Command":{"named":{"name":"a","op":"get"}}}"#,
+        ] {
+            assert!(needs_names(json), "{json}");
+        }
+        for json in [r#"{"get":{"key":1}}"#, r#""list""#, "{"] {
+            assert!(!needs_names(json), "{json}");
+        }
     }
 
     #[test]

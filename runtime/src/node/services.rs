@@ -312,7 +312,7 @@ impl Calls for Services {
     async fn call(&self, request: Request<proto::CallRequest>) -> Answered<proto::CallResponse> {
         let proto::CallRequest { json, session } = request.get_ref();
         if let Err(not_upgraded) = self.check_upgraded().await
-            && store::is_named(json)
+            && store::needs_names(json)
         {
             return Err(not_upgraded);
         }
