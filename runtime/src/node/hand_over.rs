@@ -2,9 +2,12 @@
 use std::time::{Duration, Instant};
 
 use serde_json::json;
-use synod_protocol::{Caller, ClientId, NodeId};
+use synod_protocol::{Answer, Caller, ClientId, NodeId};
+use tokio::sync::oneshot;
+use tonic::Status;
 
 use super::event_loop::EventLoop;
+use crate::{proto::Session, store::Response};
 
 /// The node stops after this time even if nobody has taken over.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -12,6 +15,15 @@ const PATIENCE: Duration = Duration::from_secs(2);
 pub(super) struct HandOver {
     to: NodeId,
     until: Instant,
+    answer: oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>,
+}
+
+impl HandOver {
+    /// Raft denies a transfer during a change of members. To wait then would only prolong the outage, because the node takes no calls.
+    fn denial(&mut self) -> Option<Status> {
+        let Ok(Ok((_, Some(Answer::Done(json))))) = self.answer.try_recv() else { return None };
+        Response::read(&json).err()
+    }
 }
 
 impl EventLoop {
@@ -28,18 +40,26 @@ impl EventLoop {
         let client = ClientId(0b111 << 29 | (self.facts.boots as u32 & 0xfff) << 17 | id.0);
         let caller = Caller { client, number: 1, via: id };
         let request = json!({ "transfer_leadership": to.0 }).to_string();
+        let (reply, answer) = oneshot::channel();
+        // A node with too many calls hands over all the same, and only misses a denial.
+        let _ = self.outputs.calls.take(Some(Session { client: client.0, number: 1 }), reply);
         if self.machine.request(self.now(), caller, &request, None, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
-            self.hand_over = Some(HandOver { to, until: Instant::now() + PATIENCE });
+            self.hand_over = Some(HandOver { to, until: Instant::now() + PATIENCE, answer });
+        } else {
+            self.outputs.calls.fail(caller, Status::unimplemented("the algorithm has no transfer"));
         }
     }
 
     /// The node stays until it hears the next leader, who may need its vote.
     pub(super) fn is_handing_over(&mut self) -> bool {
-        let Some(HandOver { to, until }) = self.hand_over else { return false };
+        let Some(hand_over) = &mut self.hand_over else { return false };
+        let (to, until, denial) = (hand_over.to, hand_over.until, hand_over.denial());
         let id = self.facts.id;
         if let Some(leader) = self.status().leader_id.filter(|leader| *leader != id.0) {
             tracing::info!("{id} has handed the leadership over to n{leader}");
+        } else if let Some(denial) = denial {
+            tracing::warn!("{id} ends the hand-over: {}", denial.message());
         } else if self.outputs.peers.reached().iter().all(|(peer, _)| *peer != to) {
             tracing::info!("{id} ends the hand-over: {to} is down");
         } else if Instant::now() >= until {

@@ -110,6 +110,24 @@ fn a_leader_hands_over_before_it_shuts_down() {
     assert_eq!(cluster.metric(other, "synod_elections_won_total"), won + 1);
 }
 
+/// The change of members waits for n3, which never starts.
+#[test]
+fn a_leader_does_not_wait_for_a_hand_over_that_is_denied() {
+    let cluster = Cluster::new("nodes-hand-over-denied", 3);
+    let settings = "members = [1, 2]\nspares = [3]\nelection_timeout = \"2s..3s\"";
+    cluster.edit(|text| format!("{text}[settings]\n{settings}\n"));
+    let mut nodes = [1, 2].map(|id| cluster.start(&format!("--id {id}")));
+    until("both are ready", || cluster.is_ready(1) && cluster.is_ready(2));
+    until("a change is under way", || {
+        crate::stderr(&synod(&cluster.folder, "admin members 1,2,3 --timeout 1s"))
+            .contains("change under way")
+    });
+    let leader = &mut nodes[usize::from(cluster.metric(2, "synod_leader") == 1)];
+    let kill = format!("kill {}", leader.0.id());
+    std::process::Command::new("sh").args(["-c", &kill]).status().expect("there is a shell");
+    leader.says("ends the hand-over: denied: change under way");
+}
+
 #[test]
 fn a_node_follows_new_addresses_and_ignores_other_changes() {
     let cluster = Cluster::new("nodes-addresses", 2);
