@@ -5,7 +5,13 @@ use prost::Message;
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
-    let files = protox::compile(["synod.proto", "peer.proto", "backup.proto"], ["proto"])?;
+    let mut files = protox::compile(["synod.proto", "peer.proto", "backup.proto"], ["proto"])?;
     fs::write(Path::new(&env::var("OUT_DIR")?).join("descriptors.bin"), files.encode_to_vec())?;
-    Ok(tonic_prost_build::configure().build_transport(false).compile_fds(files)?)
+    let generator = || tonic_prost_build::configure().build_transport(false);
+    // Default methods let a user's server keep compiling when a service for clients gets another call.
+    let mut for_clients = files.clone();
+    for_clients.file.retain(|file| file.name() == "synod.proto");
+    files.file.retain(|file| file.name() != "synod.proto");
+    generator().generate_default_stubs(true).compile_fds(for_clients)?;
+    Ok(generator().compile_fds(files)?)
 }

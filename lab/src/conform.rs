@@ -41,6 +41,12 @@ pub trait Conforms: Simulated {
         (*config != Self::config(nodes)).then_some("its nodes are configured otherwise than usual")
     }
 
+    /// Why the trace spec cannot follow a run in which a client makes this request; `None` if it can.
+    fn unknown_request(request: &<Self::Node as Node>::Request) -> Option<&'static str> {
+        let _ = request;
+        None
+    }
+
     /// What the constants of the trace spec are in such a cluster. Arrays stand for sets. The constant `Trace` is added later.
     fn constants(config: &ConfigOf<Self>, nodes: u32) -> Vec<(&'static str, Json)> {
         let _ = config;

@@ -239,6 +239,10 @@ fn a_recorded_torture_makes_a_film_and_conforms() {
     holds("lin synod-out/raft-torture-1/history.jsonl");
     if cfg!(feature = "spec") {
         holds("conform run/trace.jsonl");
+        let trace = fs::read_to_string(folder.join("run/trace.jsonl")).expect("it is merged");
+        fs::write(folder.join("listing.jsonl"), trace.replace("{\"get\":{", "{\"list\":{")).expect("written");
+        let output = synod(&folder, "conform listing.jsonl");
+        assert!(output.status.code() == Some(2) && stderr(&output).contains("lists keys"), "{output:?}");
     }
 }
 

@@ -13,6 +13,10 @@ mod judge;
 impl Conforms for Chain {
     const SPEC: &'static str = "chain-replication/ChainReplication";
 
+    fn unknown_request(request: &Command) -> Option<&'static str> {
+        crate::conform::executed::unknown_command(request)
+    }
+
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         let reads = (config.reads != Reads::Tail).then_some("reads are answered elsewhere than at the tail");
         reads.or_else(|| unknown(config, nodes))
@@ -45,6 +49,10 @@ impl Conforms for Chain {
 
 impl Conforms for Craq {
     const SPEC: &'static str = "chain-replication/Craq";
+
+    fn unknown_request(request: &Command) -> Option<&'static str> {
+        crate::conform::executed::unknown_command(request)
+    }
 
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         unknown(config, nodes)

@@ -219,6 +219,11 @@ impl State {
     }
 }
 
+/// The specs and this module know reads of one key only, and would reject the right answer to a listing.
+pub(crate) fn unknown_command(command: &Command) -> Option<&'static str> {
+    matches!(command, Command::List { .. }).then_some("a client lists keys")
+}
+
 /// Judges a call in a record: a client has to have made it, with this very request.
 pub(crate) fn was_asked<R: serde::Serialize>(
     client: ClientId,

@@ -20,6 +20,11 @@ mod judge;
 impl Conforms for MultiPaxos {
     const SPEC: &'static str = "paxos/MultiPaxos";
 
+    fn unknown_request(request: &Request<Command>) -> Option<&'static str> {
+        let Request::Command(command) = request else { return None };
+        crate::conform::executed::unknown_command(command)
+    }
+
     /// The spec has no clocks, and so no leases.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         match config {

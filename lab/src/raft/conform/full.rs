@@ -45,6 +45,11 @@ impl Conforms for FullRaft {
     const SPEC: &'static str = "raft/FullRaft";
     const TELLS_SYNCS: bool = true;
 
+    fn unknown_request(request: &Request<Command>) -> Option<&'static str> {
+        let Request::Command(command) = request else { return None };
+        crate::conform::executed::unknown_command(command)
+    }
+
     fn module_of(action: &str) -> &'static str {
         module_of(action)
     }
