@@ -146,6 +146,7 @@ impl<S: StateMachine> Server<S> {
                 return self.install(from, chunk, out);
             }
             self.persistent.write(Record::Chunk(chunk.clone()), out);
+            self.free_abandoned_state(out);
         }
         self.send(
             from,
@@ -166,10 +167,12 @@ impl<S: StateMachine> Server<S> {
             out.note(RaftEvent::IgnoredSnapshot { from: leader, index, why: SnapshotRefusal::Damaged });
             // Any of the chunks may be the damaged one, so the transfer starts over when the leader next asks.
             let nothing = Chunk { head: snapshot.head, offset: 0, data: Shared::new(String::new()) };
-            return self.persistent.write(Record::Chunk(nothing), out);
+            self.persistent.write(Record::Chunk(nothing), out);
+            return self.free_abandoned_state(out);
         };
         out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
         self.persistent.write(Record::Snapshot { snapshot, base: index }, out);
+        self.free_abandoned_state(out);
         self.restore(state);
         // The snapshot may stand for an entry that let sessions expire a moment ago.
         self.arm_session_timeout(out);

@@ -42,13 +42,16 @@ pub(crate) struct LargeState<S: StateMachine> {
 impl<S: StateMachine> LargeState<S> {
     /// A transfer continues after a crash, from the pieces on the disk.
     pub(crate) fn at_boot(log: &Log<S::Command>) -> Self {
-        let arriving = (!log.arriving().is_empty()).then(|| {
+        LargeState { cutter: None, arriving: Self::arriving_in(log), superseded: Vec::new() }
+    }
+
+    fn arriving_in(log: &Log<S::Command>) -> Option<Box<WholeState<S>>> {
+        (!log.arriving().is_empty()).then(|| {
             Box::new(
                 rebuilt(log.arriving())
                     .expect("State Machine Safety: a server stores only pieces that it can read"),
             )
-        });
-        LargeState { cutter: None, arriving, superseded: Vec::new() }
+        })
     }
 
     /// The piece at this offset of the snapshot up to `index`.
@@ -107,9 +110,7 @@ impl<S: StateMachine> Server<S> {
             self.keep_what_is_being_sent(out);
             let piece_bytes = Some(cutter.piece_bytes);
             self.persistent.write(Record::Pieces { pieces, base, piece_bytes }, out);
-            if self.log().arriving().is_empty() {
-                self.large.arriving.take().into_iter().for_each(|state| out.discard(Arc::new(state)));
-            }
+            self.free_abandoned_state(out);
         } else {
             self.large.cutter = Some(cutter);
             return out.set_timer(Timer::Snapshot, PAUSE);
@@ -175,6 +176,15 @@ impl<S: StateMachine> Server<S> {
         self.send(from, Body::InstallSnapshotReply { index, end, received }, out);
     }
 
+    /// A chunk or a later snapshot makes the log drop the pieces that have arrived. The state that they built goes with them.
+    pub(crate) fn free_abandoned_state(&mut self, out: &mut Effects<Self>) {
+        if self.log().arriving().is_empty()
+            && let Some(state) = self.large.arriving.take()
+        {
+            out.discard(Arc::new(state));
+        }
+    }
+
     /// A first piece begins a new state. `None`: the piece is damaged, and nothing has changed.
     fn add_arriving(&mut self, piece: &SnapshotPiece<S::Command>, out: &mut Effects<Self>) -> Option<()> {
         if piece.offset > 0 {
@@ -191,6 +201,8 @@ impl<S: StateMachine> Server<S> {
         let state = self.large.arriving.take().expect("State Machine Safety: the last piece was just added");
         out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
         self.persistent.write(Record::Pieces { pieces, base: index, piece_bytes: None }, out);
+        // After a snapshot of one piece, the log may still hold the beginning of a later one.
+        self.large.arriving = LargeState::<S>::arriving_in(self.log());
         out.discard(Arc::new((mem::take(&mut self.replicated), mem::take(&mut self.large.superseded))));
         self.restore(*state);
         self.arm_session_timeout(out);

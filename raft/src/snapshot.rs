@@ -129,6 +129,7 @@ impl<S: StateMachine> Server<S> {
         out.note(RaftEvent::TookSnapshot { index, base, bytes: snapshot.head.bytes });
         self.keep_what_is_being_sent(out);
         self.persistent.write(Record::Snapshot { snapshot, base }, out);
+        self.free_abandoned_state(out);
     }
 
     /// The log is dropped for good, so a snapshot counts only if it reads back as the very same state. JSON cannot carry a map

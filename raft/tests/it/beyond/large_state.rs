@@ -4,8 +4,8 @@ use std::{sync::Arc, time::Duration};
 use synod_kv::{Command, Op, Store, Value};
 use synod_protocol::{Durable, Input, Node, Shared};
 use synod_raft::{
-    Body, Index, Persistent, PieceContent, RaftEvent, RaftMessage, Record, Server, Settings, SnapshotPiece,
-    SnapshotRefusal, Timer,
+    Body, Chunk, Index, Persistent, PieceContent, RaftEvent, RaftMessage, Record, Server, Settings,
+    SnapshotPiece, SnapshotRefusal, Timer,
 };
 
 use super::servers::*;
@@ -174,6 +174,39 @@ fn a_damaged_piece_is_noted_and_not_stored() {
     cluster.reboot(3);
     cluster.settle(1);
     cluster.check_caught_up(3, 1);
+}
+
+/// The second state is private, so the test looks for it in the server's debug output.
+#[test]
+fn a_chunk_frees_the_state_that_pieces_had_begun() {
+    let mut cluster = in_mid_transfer();
+    let has_second_state = |cluster: &Servers| format!("{:?}", cluster.node(3)).contains("arriving: Some");
+    assert!(has_second_state(&cluster));
+    let (head, data) = (pieces(&cluster, 1)[0].head.clone(), Shared::new("{".to_owned()));
+    cluster.hand(1, 3, 1, Body::InstallSnapshot(Chunk { head, offset: 0, data }));
+    assert!(!has_second_state(&cluster));
+    cluster.settle(1);
+    cluster.check_caught_up(3, 1);
+}
+
+#[test]
+fn a_transfer_goes_on_after_a_late_snapshot_of_one_piece() {
+    let mut cluster = led(3, tiny_pieces);
+    cluster.isolate(3);
+    for _ in 0..20 {
+        cluster.check(1, Command::Delete { key: 0 }, DONE);
+    }
+    finish(&mut cluster, 1);
+    let early = pieces(&cluster, 1);
+    assert_eq!(early.len(), 1, "the state is one session");
+    fill(&mut cluster, 1, "a");
+    finish(&mut cluster, 1);
+    let later = pieces(&cluster, 1);
+    for piece in later[..2].iter().chain(early.iter()).chain(&later[2..]) {
+        cluster.hand(1, 3, 1, Body::InstallPiece(piece.clone()));
+    }
+    assert_eq!(cluster.count(3, "installed_snapshot"), 2);
+    assert_eq!(cluster.node(3).replicated(), cluster.node(1).replicated());
 }
 
 /// Sessions expire between the snapshots here, so the pieces must also say which are to expire next, and which have.
