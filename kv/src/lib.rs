@@ -26,7 +26,7 @@ pub use command::{Command, Key, Op, Output, Page, Refusal, Value};
 mod name;
 pub use name::Name;
 mod store;
-pub use store::{Frozen, Snapshot, Store};
+pub use store::{Snapshot, Store};
 mod paged;
 mod workload;
 pub use workload::{Skew, Values, Workload};

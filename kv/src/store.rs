@@ -10,7 +10,7 @@ use crate::{Command, Key, Name, Op, Output, Refusal, Value, name::FIRST_HASH, pa
 
 mod list;
 mod snapshot;
-pub use snapshot::{Frozen, Snapshot};
+pub use snapshot::Snapshot;
 
 /// A map from keys to values. A clone shares its memory with the original until one of them changes.
 ///
@@ -201,7 +201,7 @@ fn collides(entry: &Entry, name: &Name) -> bool {
 impl StateMachine for Store {
     type Command = Command;
     type Output = Output;
-    type Snapshot = Frozen;
+    type Snapshot = Snapshot;
 
     fn apply(&mut self, command: &Command) -> Output {
         let (name, write) = match command {
@@ -246,12 +246,16 @@ impl StateMachine for Store {
         Output::Value(entry.map(|entry| entry.value.get().clone()))
     }
 
-    fn snapshot(&self) -> Frozen {
-        Frozen(self.clone())
+    fn snapshot(&self) -> Snapshot {
+        self.pairs()
     }
 
-    fn restore(snapshot: &Frozen) -> Store {
-        snapshot.0.clone()
+    fn restore(snapshot: &Snapshot) -> Store {
+        Store::from_pairs(snapshot)
+    }
+
+    fn write_snapshot<W: serde::Serializer>(&self, writer: W) -> Result<W::Ok, W::Error> {
+        writer.serialize_newtype_struct("Snapshot", &snapshot::Pairs(self))
     }
 
     fn size(&self) -> Option<usize> {

@@ -1,6 +1,10 @@
 //! What goes into a step, and the ordered list that comes out of it.
 use alloc::vec::Vec;
-use core::{ops::Range, time::Duration};
+use core::{
+    ops::Range,
+    panic::{RefUnwindSafe, UnwindSafe},
+    time::Duration,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -40,18 +44,25 @@ pub struct Effects<N: Node> {
     list: Vec<Effect<N>>,
     /// The places in the list of the sends that wait for no record, in ascending order.
     early: Vec<usize>,
-    garbage: Vec<Garbage>,
+    garbage: Discarded,
     disk: u64,
     now: Time,
     clock_was_read: bool,
 }
+
+/// Nobody looks into garbage, so it must not keep a harness from catching a panic.
+#[derive(Clone, Debug, Default)]
+struct Discarded(Vec<Garbage>);
+
+impl UnwindSafe for Discarded {}
+impl RefUnwindSafe for Discarded {}
 
 impl<N: Node> Default for Effects<N> {
     fn default() -> Self {
         Effects {
             list: Vec::new(),
             early: Vec::new(),
-            garbage: Vec::new(),
+            garbage: Discarded::default(),
             disk: 0,
             now: Time::ZERO,
             clock_was_read: false,
@@ -115,7 +126,7 @@ impl<N: Node> Effects<N> {
 
     /// Leaves it to the harness to free something large, which would hold up this step. This is no effect: nobody can observe it.
     pub fn discard(&mut self, garbage: Garbage) {
-        self.garbage.push(garbage);
+        self.garbage.0.push(garbage);
     }
 
     /// Made at its place in the list: an effect that is made elsewhere, piece by piece, and then moved in whole, keeps the
@@ -161,7 +172,7 @@ impl<N: Node> Effects<N> {
         let mut inner = Effects { disk: self.disk, now: self.now, ..Effects::default() };
         let result = run(&mut inner);
         self.clock_was_read |= inner.clock_was_read;
-        self.garbage.append(&mut inner.garbage);
+        self.garbage.0.append(&mut inner.garbage.0);
         for effect in inner.list {
             translate(effect, self);
         }
@@ -175,8 +186,8 @@ impl<N: Node> Effects<N> {
     pub fn begin(&mut self, now: Time) {
         self.list.clear();
         self.early.clear();
-        if !self.garbage.is_empty() {
-            self.garbage.clear();
+        if !self.garbage.0.is_empty() {
+            self.garbage.0.clear();
         }
         self.now = now;
         self.clock_was_read = false;
@@ -234,7 +245,7 @@ impl<N: Node> Effects<N> {
 
     /// Takes what the step has [discarded](Effects::discard). Otherwise the next step frees it.
     pub fn take_garbage(&mut self) -> Vec<Garbage> {
-        core::mem::take(&mut self.garbage)
+        core::mem::take(&mut self.garbage.0)
     }
 
     /// Sets what [`disk`](Effects::disk) tells the node that boots next.

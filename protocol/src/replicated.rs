@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ClientId, StateMachine};
 
+mod frozen;
+use frozen::Frozen;
+
 /// A state machine, and per client the latest call with its result.
 ///
 /// "If it receives a command whose serial number has already been executed, it responds immediately
@@ -36,7 +39,7 @@ struct Session<O> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Image<S: StateMachine> {
-    state_machine: S::Snapshot,
+    state_machine: Frozen<S>,
     sessions: Sessions<S::Output>,
 }
 
@@ -121,11 +124,11 @@ impl<S: StateMachine> Replicated<S> {
     }
 
     pub fn image(&self) -> Image<S> {
-        Image { state_machine: self.state_machine.snapshot(), sessions: self.sessions.clone() }
+        Image { state_machine: Frozen::of(&self.state_machine), sessions: self.sessions.clone() }
     }
 
     /// `restore(&r.image()) == r`.
     pub fn restore(image: &Image<S>) -> Replicated<S> {
-        Replicated { state_machine: S::restore(&image.state_machine), sessions: image.sessions.clone() }
+        Replicated { state_machine: image.state_machine.restore(), sessions: image.sessions.clone() }
     }
 }

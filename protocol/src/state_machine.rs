@@ -1,4 +1,6 @@
 //! The replicated application.
+use serde::{Serialize, Serializer};
+
 use crate::Data;
 
 /// A deterministic state machine (Schneider 1990): equal states and equal commands give equal outputs.
@@ -29,6 +31,14 @@ pub trait StateMachine: Data + Default {
     fn snapshot(&self) -> Self::Snapshot;
     /// `restore(&s.snapshot()) == s`.
     fn restore(snapshot: &Self::Snapshot) -> Self;
+
+    /// Writes what [`snapshot`](StateMachine::snapshot) returns. Override this to write a large state without copying it first.
+    ///
+    /// # Errors
+    /// The serializer fails.
+    fn write_snapshot<W: Serializer>(&self, writer: W) -> Result<W::Ok, W::Error> {
+        self.snapshot().serialize(writer)
+    }
 
     /// About how many bytes the state holds. Equal states give equal answers, at once.
     ///

@@ -10,26 +10,19 @@ use core::{
 
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
-    de::{Error, SeqAccess, Visitor},
+    de::Error,
     ser::{SerializeMap, SerializeSeq, SerializeStruct},
 };
 
 use super::{Entry, Held, Store};
 use crate::{Key, Name, Value, name::FIRST_HASH};
 
-/// A store at one moment: its snapshot as a state machine. It shares the store's pages and values.
-///
-/// It is written as a list of `[key, value]` and `[key, value, name]`, by key.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
-pub struct Frozen(pub(super) Store);
-
 /// A copy of the pairs of a store, by key. A key with a name comes twice: first with its name, and then with its value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Snapshot(pub Arc<[(Key, Value)]>);
 
 impl Store {
-    /// Copies all pairs. `StateMachine::snapshot`, which the algorithms call, gives a [`Frozen`] and copies none.
-    pub fn snapshot(&self) -> Snapshot {
+    pub(super) fn pairs(&self) -> Snapshot {
         let pairs = self.map.iter().flat_map(|(key, entry)| {
             let name = entry.name.as_deref().map(|name| Value::Text(name.into()));
             name.into_iter().chain([entry.value.get().clone()]).map(|value| (*key, value))
@@ -37,8 +30,7 @@ impl Store {
         Snapshot(pairs.collect())
     }
 
-    /// The store that these pairs were copied from.
-    pub fn restore(snapshot: &Snapshot) -> Store {
+    pub(super) fn from_pairs(snapshot: &Snapshot) -> Store {
         let mut store = Store::default();
         for (key, value) in snapshot.0.iter() {
             let name = match store.get(*key) {
@@ -80,6 +72,20 @@ impl Hash for Store {
     }
 }
 
+/// The content of a store's [`Snapshot`], without a copy.
+pub(super) struct Pairs<'a>(pub(super) &'a Store);
+
+impl Serialize for Pairs<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut list = serializer.serialize_seq(Some(self.0.len() + self.0.names.len()))?;
+        self.0.map.iter().try_for_each(|(key, entry)| {
+            entry.name.iter().try_for_each(|name| list.serialize_element(&(key, name)))?;
+            list.serialize_element(&(key, entry.value.get()))
+        })?;
+        list.end()
+    }
+}
+
 /// The values of a store, by key.
 struct Values<'a>(&'a Store);
 
@@ -99,12 +105,6 @@ impl fmt::Debug for Values<'_> {
 impl fmt::Debug for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Store").field("map", &Values(self)).finish()
-    }
-}
-
-impl fmt::Debug for Frozen {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.snapshot().fmt(f)
     }
 }
 
@@ -152,43 +152,5 @@ impl<'de> Deserialize<'de> for Store {
             store.load(key, value, (key >= FIRST_HASH).then(|| names.remove(&key)).flatten());
         }
         if names.is_empty() { Ok(store) } else { Err(D::Error::custom("a name in the store has no value")) }
-    }
-}
-
-impl Serialize for Frozen {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut list = serializer.serialize_seq(Some(self.0.len()))?;
-        self.0.map.iter().try_for_each(|(key, entry)| match &entry.name {
-            None => list.serialize_element(&(key, entry.value.get())),
-            name => list.serialize_element(&(key, entry.value.get(), name)),
-        })?;
-        list.end()
-    }
-}
-
-impl<'de> Deserialize<'de> for Frozen {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Frozen, D::Error> {
-        deserializer.deserialize_seq(Frozen::default())
-    }
-}
-
-/// Reads one entry at a time, so that a large snapshot is never in memory twice.
-impl<'de> Visitor<'de> for Frozen {
-    type Value = Frozen;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list of keys with their values")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> Result<Frozen, A::Error> {
-        #[derive(Deserialize)]
-        struct Written(Key, Value, #[serde(default)] Option<Name>);
-        while let Some(Written(key, value, name)) = list.next_element()? {
-            if name.as_ref().is_some_and(|name| !names(name, key)) {
-                return Err(A::Error::custom("a key in the snapshot has the name of another"));
-            }
-            self.0.load(key, value, name);
-        }
-        Ok(self)
     }
 }

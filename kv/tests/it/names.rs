@@ -6,7 +6,7 @@ use std::{
 
 use proptest::prelude::*;
 use serde_json::{from_str, to_string};
-use synod_kv::{Command, Frozen, Name, Op, Output, Page, Refusal, Snapshot, Store, Value, operation};
+use synod_kv::{Command, Name, Op, Output, Page, Refusal, Snapshot, Store, Value, operation};
 use synod_linearizability::{History, Options, Verdict, check};
 use synod_protocol::{ClientId, StateMachine, Time};
 
@@ -93,8 +93,9 @@ proptest! {
         let stored = |name: &str| if Name::from(name).key() < 1 << 63 { 0 } else { name.len() };
         let bytes = map.iter().map(|(name, value)| (stored(name) + value.len()) as u64 + Store::BYTES_PER_KEY);
         let bytes: u64 = bytes.sum();
-        let frozen: Frozen = from_str(&to_string(&StateMachine::snapshot(&store))?)?;
-        let copies = [StateMachine::restore(&frozen), from_str(&to_string(&store)?)?, Store::restore(&store.snapshot())];
+        let written = store.write_snapshot(serde_json::value::Serializer)?.to_string();
+        prop_assert_eq!(&written, &to_string(&store.snapshot())?);
+        let copies = [Store::restore(&from_str(&written)?), from_str(&to_string(&store)?)?];
         for copy in copies.iter().chain([&store]) {
             prop_assert_eq!((copy, copy.bytes()), (&store, bytes));
             prop_assert_eq!(page(copy, &list("", None, 0)), page(&store, &list("", None, 0)));
@@ -197,4 +198,17 @@ fn a_history_with_a_call_that_the_model_cannot_express_never_holds() {
     for (command, output) in [(list("", None, 0), empty.clone()), (put, empty), (get.clone(), refused)] {
         assert!(!holds(&[written.clone(), (command.clone(), Some(output))]), "{command}");
     }
+}
+
+#[test]
+fn the_image_of_a_large_store_shares_its_values_and_reads_back_as_itself() {
+    let mut replicated = synod_protocol::Replicated::<Store>::default();
+    let put = Command::named("large", Op::Put(Value::Text("x".repeat(2 << 20))));
+    replicated.apply(synod_protocol::ClientId(1), 1, &put);
+    let image = replicated.image();
+    let copy = synod_protocol::Replicated::restore(&image);
+    let [ours, theirs] =
+        [&replicated, &copy].map(|it| it.state_machine().get(put.key()).expect("it was put"));
+    assert!(std::ptr::eq(ours, theirs));
+    assert!(from_str::<synod_protocol::Image<Store>>(&to_string(&image).unwrap()).unwrap() == image);
 }

@@ -4,7 +4,7 @@ use std::hash::{Hash, Hasher};
 use serde::Serialize;
 use serde_json::Value as Json;
 use synod_kv::{Command, Op, Snapshot, Store, Value};
-use synod_protocol::{ClientId, Digest, NodeId, weight};
+use synod_protocol::{ClientId, Digest, NodeId, StateMachine, weight};
 use synod_runtime_driver::{FirstRecords, Salvaged};
 
 /// The puts are the calls of this client. No cluster has a node 0, so no real call has this client.

@@ -1,0 +1,72 @@
+//! A state machine at one moment.
+use core::{
+    fmt,
+    hash::{Hash, Hasher},
+};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::StateMachine;
+
+/// A state above this [`size`](StateMachine::size) is cloned, because its snapshot would take too long for one step.
+const LARGE: usize = 1 << 20;
+
+/// The state alone decides the variant, so equal states are equal here. Both variants are written as the snapshot.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Frozen<S: StateMachine> {
+    Snapshot(S::Snapshot),
+    /// The clone shares its data with the original.
+    Clone(S),
+}
+
+fn is_large<S: StateMachine>(state: &S) -> bool {
+    state.size().is_some_and(|size| size > LARGE)
+}
+
+impl<S: StateMachine> Frozen<S> {
+    pub(super) fn of(state: &S) -> Self {
+        if is_large(state) { Frozen::Clone(state.clone()) } else { Frozen::Snapshot(state.snapshot()) }
+    }
+
+    pub(super) fn restore(&self) -> S {
+        match self {
+            Frozen::Snapshot(snapshot) => S::restore(snapshot),
+            Frozen::Clone(state) => state.clone(),
+        }
+    }
+}
+
+impl<S: StateMachine> Hash for Frozen<S> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        match self {
+            Frozen::Snapshot(snapshot) => snapshot.hash(hasher),
+            Frozen::Clone(state) => state.hash(hasher),
+        }
+    }
+}
+
+impl<S: StateMachine> fmt::Debug for Frozen<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Frozen::Snapshot(snapshot) => snapshot.fmt(f),
+            Frozen::Clone(state) => state.fmt(f),
+        }
+    }
+}
+
+impl<S: StateMachine> Serialize for Frozen<S> {
+    fn serialize<W: Serializer>(&self, writer: W) -> Result<W::Ok, W::Error> {
+        match self {
+            Frozen::Snapshot(snapshot) => snapshot.serialize(writer),
+            Frozen::Clone(state) => state.write_snapshot(writer),
+        }
+    }
+}
+
+impl<'de, S: StateMachine> Deserialize<'de> for Frozen<S> {
+    fn deserialize<D: Deserializer<'de>>(reader: D) -> Result<Self, D::Error> {
+        let snapshot = S::Snapshot::deserialize(reader)?;
+        let large = S::default().size().map(|_| S::restore(&snapshot)).filter(is_large);
+        Ok(large.map_or(Frozen::Snapshot(snapshot), Frozen::Clone))
+    }
+}
