@@ -3,6 +3,7 @@ use std::{
     env,
     ffi::OsString,
     fs::{self, File},
+    ops::Range,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -41,6 +42,12 @@ impl DeskOptions {
             limits: Limits { seconds: 60, memory_mib: 2048 },
         }
     }
+
+    /// The first of the public seeds, and the first of the secret ones if there is a secret.
+    pub(crate) fn first_seeds(&self) -> Vec<u64> {
+        // The halved digest leaves room for the seeds that follow it.
+        [0].into_iter().chain(self.secret.iter().map(|secret| digest(secret) >> 1)).collect()
+    }
 }
 
 /// The limits of the compiler. A solution takes it a few seconds.
@@ -61,9 +68,11 @@ pub struct Desk<'a> {
 }
 
 /// What Cargo made of the project.
-struct Built {
-    program: Option<PathBuf>,
-    errors: Vec<String>,
+pub(crate) struct Built {
+    pub(crate) program: Option<PathBuf>,
+    pub(crate) errors: Vec<String>,
+    /// For each error, the bytes of the solution that it points at. The primary range comes first.
+    pub(crate) places: Vec<Vec<Range<usize>>>,
     warnings: Vec<String>,
     ended: Ended,
 }
@@ -142,7 +151,7 @@ impl<'a> Desk<'a> {
         }))
     }
 
-    fn build(&self, solution: &str, mut cargo: Command) -> Result<Built> {
+    pub(crate) fn build(&self, solution: &str, mut cargo: Command) -> Result<Built> {
         let path = self.folder().join(SOLUTION);
         fs::write(&path, solution).map_err(Error::at(&path))?;
         cargo.args([
@@ -170,6 +179,12 @@ impl<'a> Desk<'a> {
         Ok(Built {
             program: program.map(PathBuf::from),
             errors: said("error"),
+            places: messages
+                .iter()
+                .map(|it| &it["message"])
+                .filter(|it| it["level"] == "error")
+                .map(places)
+                .collect(),
             warnings: said("warning"),
             ended,
         })
@@ -177,10 +192,8 @@ impl<'a> Desk<'a> {
 
     /// Judges a part with the public seeds and then with the secret ones, each time in a process of its own.
     fn judge(&self, program: &Path, part: &Part) -> Result<Option<Story>> {
-        let DeskOptions { secret, jobs, limits, .. } = &self.options;
-        // The halved digest leaves room for the seeds that follow it.
-        let secret = secret.iter().map(|secret| digest(secret) >> 1);
-        for first_seed in [0].into_iter().chain(secret) {
+        let DeskOptions { jobs, limits, .. } = &self.options;
+        for first_seed in self.options.first_seeds() {
             let mut command = limits.command(program);
             command.args(["--grade", &part.name]).current_dir(self.folder()).env_clear();
             let jobs = jobs.map_or("all".to_owned(), |jobs| jobs.to_string());
@@ -201,6 +214,15 @@ impl<'a> Desk<'a> {
         let text = without(&without(text, &self.folder()), self.project.checkout.root());
         text.trim_end().chars().filter(|c| *c == '\n' || !c.is_control()).take(MOST_CHARACTERS).collect()
     }
+}
+
+/// The ranges of the solution that a message of the compiler points at.
+fn places(message: &Json) -> Vec<Range<usize>> {
+    let mut spans: Vec<&Json> = message["spans"].as_array().into_iter().flatten().collect();
+    spans.retain(|span| span["file_name"].as_str().is_some_and(|name| name.ends_with("solution.rs")));
+    spans.sort_by_key(|span| span["is_primary"] != true);
+    let byte = |span: &Json, key: &str| usize::try_from(span[key].as_u64()?).ok();
+    spans.iter().filter_map(|span| Some(byte(span, "byte_start")?..byte(span, "byte_end")?)).collect()
 }
 
 /// The variable of the environment that can hold the secret.

@@ -112,7 +112,9 @@ fn junit(grades: &[Grade]) -> String {
     for grade @ Grade { lab, points, of, parts, .. } in grades {
         let (name, tests) = (escaped(&grade.submission), parts.len());
         let failures = parts.iter().filter(|part| part.story.is_some()).count();
-        text += &format!("  <testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\">\n");
+        text += &format!(
+            "  <testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\">\n"
+        );
         text += &format!(
             "    <properties><property name=\"points\" value=\"{points}\"/><property name=\"of\" value=\"{of}\"/></properties>\n"
         );

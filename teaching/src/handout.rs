@@ -1,5 +1,5 @@
 //! The README of a student's project: the lab's handout, followed by what `lab.toml` and the reference say.
-use crate::{Lab, submission::REFUSED};
+use crate::{Lab, rules::REFUSED};
 
 /// `lines` is the length of our solution.
 pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {

@@ -23,6 +23,9 @@ mod handout;
 mod project;
 pub use project::Project;
 
+mod rules;
+mod zip;
+mod hand_in;
 mod submission;
 pub use submission::Submission;
 mod limits;
@@ -35,6 +38,11 @@ mod formats;
 pub use formats::Format;
 mod check;
 pub use check::check;
+
+mod mutants;
+mod schema;
+mod mutate;
+pub use mutate::{Mutation, mutate};
 
 mod verbs;
 pub use verbs::LabArgs;

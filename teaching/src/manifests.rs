@@ -111,6 +111,12 @@ pub(crate) fn manifests(checkout: &Checkout, lab: &Lab, given: &[Given], folder:
     for it in given {
         let mut dependencies = it.dependencies.clone();
         dependencies.extend(of_the_workspace(["synod-teaching-pointer"]));
+        // The judge turns `std` on anyway. With `alloc` beside it, this lab would not share its build of the library with the others.
+        let features =
+            dependencies.get_mut("serde_json").and_then(|it| it.get_mut("features")?.as_array_mut());
+        for feature in features.into_iter().flatten().filter(|it| it.as_str() == Some("alloc")) {
+            *feature = "std".into();
+        }
         let (package, dependencies) = (package(&it.package()), lines(&dependencies, "../../")?);
         let lints = "# What only the student's functions use looks unused here.\n[lints.rust]\nwarnings = \"allow\"\n";
         files.insert(
@@ -130,7 +136,7 @@ pub(crate) fn manifests(checkout: &Checkout, lab: &Lab, given: &[Given], folder:
         .replace("LAB", &lab.name)
         .replace("HOT\n", &hot.map(|name| format!("{name}.opt-level = 1\n")).collect::<String>())
         .replace("DEPENDENCIES\n", &lines(&of_the_workspace(common(lab, given)), "")?)
-        .replace("HARNESS\n", &lines(&of_the_workspace(["synod-teaching-judge"]), "")?);
+        .replace("HARNESS\n", &lines(&of_the_workspace(["synod-teaching-judge", "proc-macro2"]), "")?);
     files.insert("Cargo.toml".into(), manifest);
     let manifest = quoted(&checkout.root().join("Cargo.toml").to_string_lossy());
     files.insert(

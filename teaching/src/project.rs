@@ -7,6 +7,7 @@ use crate::{
     cut::Cut,
     handout,
     manifests::{Given, manifests},
+    mutate::{listed, mutants_of},
     open::opened,
     plant::plant,
     source::{self, as_body, edited, spliced},
@@ -66,6 +67,7 @@ impl Project {
             );
         sources.insert("src/lib.rs".into(), library);
         sources.insert("tests/lab.rs".into(), test(lab));
+        sources.insert("given/rules.rs".into(), include_str!("rules.rs").into());
         Ok(Project { lab: lab.clone(), checkout: checkout.clone(), given, cuts, imports, sources })
     }
 
@@ -86,6 +88,21 @@ impl Project {
             text += &format!("\n{}", cut.written(bodies).map_err(|why| self.lab.wrong(why))?);
         }
         Ok(text)
+    }
+
+    /// Checks, without a build, that each entry of the lab's `equivalent.toml` names a mutant of our solution.
+    ///
+    /// # Errors
+    /// The file cannot be read, or has a stale entry.
+    pub fn check_equivalents(&self) -> Result {
+        let (mutants, listed) = (mutants_of(self)?, listed(self)?);
+        match listed.iter().find(|name| mutants.iter().all(|mutant| mutant.name != **name)) {
+            Some((function, change)) => Err(Error::Usage(format!(
+                "courses/{}/equivalent.toml: `{function}` has no mutant {change:?} any more: run `cargo lab mutate`",
+                self.lab.name
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// How many lines of code our solution has.
@@ -205,13 +222,23 @@ fn test(lab: &Lab) -> String {
         "//! The parts of the lab. `given/judge/src/lib.rs` has a function for each. The grader uses its own copies of both files.
 use synod_teaching_judge::Part;
 
+#[path = \"../given/rules.rs\"]
+mod rules;
+
 const PARTS: &[Part] = &[
 {}];
 
 fn main() -> std::process::ExitCode {{
+    // The grader applies the rules before it builds a solution. A student gets the same verdict here.
+    let is_grader = std::env::args().nth(1).is_some_and(|word| word == \"--grade\" || word == \"--first-loss\");
+    if !is_grader && let Err(why) = rules::admitted(include_str!(\"../{SOLUTION}\")) {{
+        println!(\"{{why}}\\n\\n0 of {points} points\");
+        return std::process::ExitCode::FAILURE;
+    }}
     synod_teaching_judge::main(yours::FUNCTIONS, PARTS)
 }}
 ",
-        parts.collect::<String>()
+        parts.collect::<String>(),
+        points = lab.points(),
     )
 }

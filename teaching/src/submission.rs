@@ -1,26 +1,18 @@
 //! What a student hands in. Only `src/solution.rs` is read as code, and nothing of the folder is built or run.
-use std::{
-    fs::{self, File},
-    io::Read,
-    path::Path,
+use std::path::Path;
+
+use crate::{
+    Project,
+    hand_in::{self, text},
+    manifests::lab_of,
+    project::SOLUTION,
+    rules::admitted,
 };
-
-use proc_macro2::{TokenStream, TokenTree};
-
-use crate::{Project, manifests::lab_of, project::SOLUTION};
-
-/// With any of these words, a solution could get at more than its arguments: the standard library, files and the environment of the
-/// build, or memory that outlives a run.
-pub(crate) const REFUSED: [&str; 8] =
-    ["extern", "mod", "static", "include", "include_str", "include_bytes", "env", "option_env"];
-
-/// No file of a submission is read beyond this size.
-const MOST_BYTES: u64 = 256 << 10;
 
 /// A student's solution.
 #[derive(Clone, Debug)]
 pub struct Submission {
-    /// The folder, as the instructor named it. Nothing in the folder can change it.
+    /// The folder or file, as the instructor named it. Nothing in the folder can change it.
     pub name: String,
     /// The text of the solution, or why it is not built.
     pub(crate) solution: Result<String, String>,
@@ -35,13 +27,15 @@ impl Submission {
         Submission { name: name.to_owned(), solution, notes: Vec::new() }
     }
 
-    /// Reads a project's folder, or one that has only `solution.rs`.
+    /// Reads a folder, a zip file or a Rust file. The solution may be nested or renamed.
     pub fn read(folder: &Path, project: &Project) -> Submission {
-        let alone = "solution.rs";
-        let path =
-            if !folder.join(SOLUTION).exists() && folder.join(alone).exists() { alone } else { SOLUTION };
-        let solution = text(folder, path).and_then(|text| admitted(&text).map(|()| text));
         let mut notes = Vec::new();
+        let solution = hand_in::solution(folder).and_then(|(path, text)| {
+            if path != SOLUTION && path != "solution.rs" {
+                notes.push(format!("{path} was graded as {SOLUTION}"));
+            }
+            admitted(&text).map(|()| text)
+        });
         if let Some(other) = claimed_lab(folder).filter(|claimed| *claimed != project.lab.name) {
             let other: String = other.chars().take(40).collect();
             notes.push(format!(
@@ -56,65 +50,21 @@ impl Submission {
         }
         Submission { name: folder.display().to_string(), solution, notes }
     }
+
+    /// Why the solution is not built: it is missing, or breaks a rule.
+    pub fn problem(&self) -> Option<&str> {
+        self.solution.as_ref().err().map(String::as_str)
+    }
+
+    /// What was odd about the hand-in, and costs no points.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
 }
 
 /// The lab that a project's manifest names.
 pub(crate) fn claimed_lab(folder: &Path) -> Option<String> {
     lab_of(&text(folder, "Cargo.toml").ok()?)
-}
-
-/// Reads a file of a submission. A link that leaves the folder could name the solution of somebody else.
-pub(crate) fn text(folder: &Path, path: &str) -> Result<String, String> {
-    let unreadable = |error: std::io::Error| format!("{path} cannot be read: {}", error.kind());
-    let file = folder.join(path).canonicalize().map_err(|_| format!("there is no file {path}"))?;
-    if !file.starts_with(folder.canonicalize().map_err(unreadable)?) {
-        return Err(format!("{path} is a link to a file outside of the submission"));
-    }
-    if !fs::metadata(&file).map_err(unreadable)?.is_file() {
-        return Err(format!("{path} is no plain file"));
-    }
-    let mut bytes = Vec::new();
-    File::open(file)
-        .and_then(|file| file.take(MOST_BYTES + 1).read_to_end(&mut bytes))
-        .map_err(unreadable)?;
-    if bytes.len() as u64 > MOST_BYTES {
-        return Err(format!("{path} is larger than {} KiB", MOST_BYTES >> 10));
-    }
-    Ok(String::from_utf8(bytes).map_err(|_| format!("{path} is not UTF-8"))?.replace("\r\n", "\n"))
-}
-
-/// Says why a solution is not built, if it is not.
-pub(crate) fn admitted(solution: &str) -> Result<(), String> {
-    // The compiler may skip such a line, and would then see other tokens than this check does.
-    if solution.trim_start_matches('\u{feff}').starts_with("#!") && !solution.starts_with("#![") {
-        return Err(format!("{SOLUTION}:1: a solution may not begin with `#!`"));
-    }
-    let tokens: TokenStream = solution.parse().map_err(|error: proc_macro2::LexError| {
-        let line = error.span().start().line;
-        format!("it does not compile: {SOLUTION}:{line}: a bracket, a quote or a comment is not closed, or a character is stray")
-    })?;
-    // A stack and no recursion, because a submission may nest brackets without end.
-    let (mut open, mut is_lifetime) = (vec![tokens.into_iter()], false);
-    while let Some(tokens) = open.last_mut() {
-        let token = tokens.next();
-        let follows_quote = is_lifetime;
-        is_lifetime = matches!(&token, Some(TokenTree::Punct(mark)) if mark.as_char() == '\'');
-        match token {
-            None => drop(open.pop()),
-            Some(TokenTree::Group(group)) => open.push(group.stream().into_iter()),
-            Some(TokenTree::Ident(word)) if !follows_quote => {
-                let (line, word) = (word.span().start().line, word.to_string());
-                if REFUSED.contains(&word.trim_start_matches("r#")) {
-                    return Err(format!(
-                        "{SOLUTION}:{line}: a solution may not have the word `{word}`: it computes with its arguments, `core` and \
-                         `alloc` alone"
-                    ));
-                }
-            }
-            Some(_) => {}
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]
@@ -136,6 +86,25 @@ mod tests {
         assert_eq!(admitted("// extern\nconst A: &'static str = \"mod\"; fn included() {}"), Ok(()));
         assert!(admitted("fn f() {\n").unwrap_err().starts_with("it does not compile: src/solution.rs:1"));
         assert!(admitted("#!/* \nextern crate std; // */").is_err());
+    }
+
+    #[test]
+    fn unit_tests_are_admitted_only_where_the_grader_cannot_compile_them() {
+        let tests = "mod tests { extern crate std; static A: u8 = 0; }";
+        for before in ["#[cfg(test)]", "/// Mine.\n#[cfg(test)]\n#[allow(unused)] pub"] {
+            assert_eq!(admitted(&format!("fn f() {{}} {before} {tests} fn g() {{}}")), Ok(()));
+        }
+        for code in [
+            tests.to_owned(),
+            format!("#[cfg(not(test))] {tests}"),
+            format!("#[cfg(any(test, unix))] {tests}"),
+            format!("#[cfg(test)] fn f() {{}} {tests}"),
+            format!("without_attribute! {{ #[cfg(test)] {tests} }}"),
+            format!("#[cfg(test)] {tests} extern crate std;"),
+            "#[cfg(test)] #[path = \"a.rs\"] mod tests;".to_owned(),
+        ] {
+            assert!(admitted(&code).is_err(), "{code}");
+        }
     }
 
     #[test]

@@ -9,10 +9,12 @@ use std::{
 use clap::{Args, Subcommand, value_parser};
 
 use crate::{
-    Checkout, Desk, DeskOptions, Error, Format, Lab, Limits, Project, Result, Submission, check,
+    Checkout, Desk, DeskOptions, Error, Format, Lab, Limits, Mutation, Project, Result, Submission, check,
     desk::{SECRET, cargo},
+    hand_in, mutate,
     project::SOLUTION,
-    submission::{self, admitted, claimed_lab},
+    rules::admitted,
+    submission::claimed_lab,
 };
 
 /// The arguments of `synod lab`.
@@ -68,11 +70,24 @@ enum Verb {
         #[command(flatten)]
         desk: DeskArgs,
     },
+    /// Mutate the solutions of labs: each mutant must lose points without any seed, or be listed as equivalent
+    Mutate {
+        /// Which labs [default: all]
+        names: Vec<String>,
+        /// Print every mutant, with the part that it loses
+        #[arg(long, short)]
+        verbose: bool,
+        /// Skip the slow half: do not check that equivalent mutants keep their points with seeds
+        #[arg(long, conflicts_with = "secret")]
+        no_seeds: bool,
+        #[command(flatten)]
+        desk: DeskArgs,
+    },
 }
 
 #[derive(Debug, Args)]
 struct GradeArgs {
-    /// Folders that have src/solution.rs or solution.rs
+    /// A folder, a zip file or a Rust file for each submission
     #[arg(value_name = "DIR", required = true)]
     folders: Vec<PathBuf>,
     /// The lab [default: the one that most of the folders name]
@@ -147,21 +162,28 @@ impl LabArgs {
             Verb::Hint { part, level, lab } => print(&hint(checkout, lab.as_deref(), part.clone(), *level)?)?,
             Verb::Grade(args) => return grade(checkout, args, &mut print),
             Verb::Check { names, verbose, desk } => {
-                let named = names.iter().map(|name| checkout.lab(name)).collect();
-                let mut holds = true;
-                for lab in if names.is_empty() { checkout.labs() } else { named }? {
-                    holds &= check(
-                        &Project::cut(checkout, &lab)?,
-                        &desk.options(checkout)?,
-                        *verbose,
-                        &mut print,
-                    )?;
-                }
-                return Ok(holds);
+                let options = desk.options(checkout)?;
+                return each(checkout, names, |project| check(project, &options, *verbose, &mut print));
+            }
+            Verb::Mutate { names, verbose, no_seeds, desk } => {
+                let options = desk.options(checkout)?;
+                let how = Mutation { shows_all: *verbose, uses_seeds: !no_seeds };
+                return each(checkout, names, |project| mutate(project, &options, how, &mut print));
             }
         }
         Ok(true)
     }
+}
+
+/// Says whether all of these labs hold. No name means all labs.
+fn each(
+    checkout: &Checkout,
+    names: &[String],
+    mut holds: impl FnMut(&Project) -> Result<bool>,
+) -> Result<bool> {
+    let named = names.iter().map(|name| checkout.lab(name)).collect();
+    let labs: Vec<Lab> = if names.is_empty() { checkout.labs() } else { named }?;
+    labs.iter().try_fold(true, |all, lab| Ok(all & holds(&Project::cut(checkout, lab)?)?))
 }
 
 fn list(checkout: &Checkout) -> Result<String> {
@@ -213,7 +235,7 @@ fn project_around(checkout: &Checkout, folder: &Path) -> Result<(Lab, PathBuf)> 
 fn status(checkout: &Checkout, folder: &Path, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
     let (lab, folder) = project_around(checkout, folder)?;
     print(&format!("{}\n\n", lab.title))?;
-    if let Err(why) = submission::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
+    if let Err(why) = hand_in::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
         return print(&format!("{why}\n\n0 of {} points\n", lab.points())).map(|()| false);
     }
     let mut test = Command::new(cargo());
@@ -254,13 +276,14 @@ fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> R
     if *format == Format::Gradescope && folders.len() > 1 {
         return Err(Error::Usage("--format gradescope is for one submission; csv and json take many".into()));
     }
-    if let Some(missing) = folders.iter().find(|folder| !folder.is_dir()) {
+    if let Some(missing) = folders.iter().find(|folder| folder.symlink_metadata().is_err()) {
         return Err(Error::Usage(format!(
-            "{} is no folder; name the folder of each submission",
+            "{} is no folder and no file; name the folder or the file of each submission",
             missing.display()
         )));
     }
-    let claimed: Vec<String> = folders.iter().filter_map(|folder| claimed_lab(folder)).collect();
+    let mut claimed: Vec<String> = folders.iter().filter_map(|folder| claimed_lab(folder)).collect();
+    claimed.retain(|name| checkout.lab(name).is_ok());
     let of_most =
         claimed.iter().find(|name| 2 * claimed.iter().filter(|other| other == name).count() > claimed.len());
     let name = lab.as_ref().or(of_most);

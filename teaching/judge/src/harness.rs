@@ -3,7 +3,10 @@ use std::{
     env, fs, io,
     path::Path,
     process::{self, ExitCode},
-    sync::mpsc::{self, RecvTimeoutError},
+    sync::{
+        atomic::Ordering,
+        mpsc::{self, RecvTimeoutError},
+    },
     thread,
     time::Duration,
 };
@@ -12,7 +15,7 @@ use anstream::println;
 use synod_lab::styles::{BAD, DIM, GOOD};
 use synod_teaching_pointer::{Functions, install, plant};
 
-use crate::{Story, Trial, Verdict, story::caught};
+use crate::{Story, Trial, Verdict, story::caught, trial::ASKED_FOR_SEEDS};
 
 /// A part of a lab, as `lab.toml` describes it.
 #[derive(Clone, Copy, Debug)]
@@ -35,12 +38,14 @@ const FAILURES: &str = "synod-failures";
 /// | `WORD` | the same for the parts that have this word in their names |
 /// | `--status` | judges all parts, without stories |
 /// | `--grade PART` | reads `FIRST_SEED JOBS` from stdin, and prints the verdict as JSON |
+/// | `--first-loss FIRST_SEED…` | judges all parts without seeds and then with these, up to the first that fails, for `cargo lab mutate` |
 pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
     install(functions);
     let words: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let holds = match words[..] {
         ["--grade", name] => grade(parts.iter().find(|part| part.name == name)).is_some(),
+        ["--first-loss", ref first_seeds @ ..] => first_loss(parts, first_seeds),
         ["--status"] => status(parts),
         // Editors pass flags that are meant for Rust's own test harness.
         _ => test(parts, words.iter().find(|word| !word.starts_with('-')).unwrap_or(&"")),
@@ -127,11 +132,30 @@ fn row(Part { name, points, .. }: &Part, holds: Option<bool>) -> String {
 fn grade(part: Option<&Part>) -> Option<()> {
     let line = io::stdin().lines().next()?.ok()?;
     let (first_seed, jobs) = line.split_once(' ')?;
-    let trial = Trial { first_seed: first_seed.parse().ok()?, jobs: jobs.parse().ok() };
+    let trial = Trial::new(first_seed.parse().ok()?, jobs.parse().ok());
     let story = judged(part?, &trial).err();
     let story = story.map(|story| serde_json::json!({ "text": story.text, "steps": story.steps }));
     println!("{}", story.unwrap_or_default());
     Some(())
+}
+
+/// Prints `script PART` or `seeds PART` before each attempt, so that the last line names the loss even if the process is killed. A loss
+/// that is told adds `why` and the first line of its story.
+fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
+    let holds = |part: &Part, first_seed: Option<u64>| {
+        println!("{} {}", if first_seed.is_some() { "seeds" } else { "script" }, part.name);
+        let verdict = judged(part, &Trial { first_seed, jobs: Some(1), shrinks: false });
+        verdict.map_err(|story| println!("why {}", story.text.lines().next().unwrap_or_default())).is_ok()
+    };
+    let mut seeded = Vec::new();
+    for part in parts {
+        if !holds(part, None) {
+            return false;
+        }
+        seeded.extend(ASKED_FOR_SEEDS.swap(false, Ordering::Relaxed).then_some(part));
+    }
+    let mut first_seeds = first_seeds.iter().filter_map(|seed| seed.parse().ok());
+    first_seeds.all(|seed| seeded.iter().all(|part| holds(part, Some(seed))))
 }
 
 fn judged(part: &Part, trial: &Trial) -> Verdict {
@@ -155,7 +179,7 @@ fn watched(part: &Part) -> Verdict {
             process::exit(1);
         }
     });
-    let verdict = judged(part, &Trial { first_seed: 0, jobs: None });
+    let verdict = judged(part, &Trial::new(0, None));
     drop(is_judging);
     verdict
 }

@@ -17,13 +17,16 @@ pub use story::{CLAIM, Story, Verdict, holds};
 mod trial;
 pub use trial::{Sweep, Trial, explore, timed};
 
+mod flood;
+pub use flood::counted;
+
 mod script;
 pub use script::{Done, Script, script};
 
 mod harness;
 pub use harness::{Part, main};
 
-pub use synod_teaching_pointer::plant;
+pub use synod_teaching_pointer::{install, plant};
 
 /// `synod-lab` as its own files name it. A judge that borrows a file of `lab/src` begins with `use synod_teaching_judge::library::*`, and
 /// the file's `crate::…` paths resolve.

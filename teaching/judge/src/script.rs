@@ -1,9 +1,9 @@
 //! A small cluster that a judge directs, action by action. What it did is the story if a claim fails.
-use std::cell::RefCell;
+use std::{cell::RefCell, collections::BTreeMap};
 
 use synod_lab::{
     Answer, Caller, ClientId, ConfigOf, Counterexample, Effect, Message, Node, NodeId, Nodes, Observer,
-    Place, Simulated, Step, Violation,
+    Place, Simulated, Step, Violation, What,
     counterexample::{Course, actions::Line, nothing, replay::Until},
     simulator::{
         DynObserver,
@@ -26,7 +26,8 @@ pub fn script<A: Simulated>(
     direct: impl FnOnce(&mut Script<'_, A::Node>) -> Done,
 ) -> Verdict {
     let node = serde_json::to_value(&config).map_err(|error| error.to_string())?;
-    let outputs = RefCell::new(Outputs { messages: Vec::new(), answers: Vec::new() });
+    let outputs =
+        RefCell::new(Outputs { messages: Vec::new(), answers: Vec::new(), effects: BTreeMap::new() });
     let observers = RefCell::new((&outputs, A::invariants()));
     let world = World::new(nodes, config, &observers as DynObserver<'_, A::Node>);
     let mut script = Script { world, outputs: &outputs, lines: Vec::new() };
@@ -52,11 +53,16 @@ pub struct Script<'a, N: Node> {
 struct Outputs<N: Node> {
     messages: Vec<(u32, u32, N::Message)>,
     answers: Vec<(NodeId, Caller)>,
+    /// The effects of each node's latest step.
+    effects: BTreeMap<u32, Vec<Effect<N>>>,
 }
 
 impl<N: Node> Observer<N> for Outputs<N> {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         let Place::Node(from) = step.place else { return Ok(()) };
+        if let What::Handled { effects, .. } = &step.what {
+            self.effects.insert(from.0, effects.to_vec());
+        }
         for effect in step.what.effects() {
             match effect {
                 Effect::Send(to, message) => self.messages.push((from.0, to.0, message.clone())),
@@ -219,6 +225,11 @@ impl<N: Node> Script<'_, N> {
     pub fn on_the_way(&self, from: u32, to: u32) -> Vec<N::Message> {
         let messages = &self.outputs.borrow().messages;
         messages.iter().filter(|it| (it.0, it.1) == (from, to)).map(|it| it.2.clone()).collect()
+    }
+
+    /// The effects of the latest message, timer or call that this node has handled.
+    pub fn effects(&self, node: u32) -> Vec<Effect<N>> {
+        self.outputs.borrow().effects.get(&node).cloned().unwrap_or_default()
     }
 
     /// The answer to this client's latest call, if it has one.

@@ -1,36 +1,52 @@
 //! The ways to judge that draw seeds or search: sweeps, random cases, timed runs, and every order.
 use std::{
     ops::Range,
-    path::Path,
     sync::atomic::{AtomicBool, Ordering},
 };
 
 use synod_lab::{
     ConfigOf, Counterexample, Draws, Fault, Observer, Simulated, Subject, Violation,
-    counterexample::Course,
+    counterexample::{Course, search},
+    draw::draw,
     explore::{Limits, explore_with_invariants},
     simulate,
     simulator::{CONVERGENCE, Config, Outcome, Site},
-    sweep::{self, Options, Progress, Report, plan::Seeds, tally::Violated},
+    sweep::{self, Options, Progress, plan::Seeds, tally::Violated},
     verdict::{LIVENESS, TERMINATION},
 };
 use synod_model_check::Scope;
 
-use crate::{Story, Verdict, holds, story::caught};
+use crate::{
+    Story, Verdict,
+    flood::{FLOOD, within},
+    holds,
+    story::caught,
+};
 
 /// The seeds and the threads with which a part is judged.
 #[derive(Clone, Copy, Debug)]
 pub struct Trial {
-    /// 0 in a student's project. The grader derives another one from its secret.
-    pub(crate) first_seed: u64,
+    /// 0 in a student's project. The grader derives another one from its secret. With `None`, a part gets no seeds, and judges only what
+    /// does not depend on chance.
+    pub(crate) first_seed: Option<u64>,
     /// `None`: one per core.
     pub(crate) jobs: Option<usize>,
+    /// Whether a sweep shrinks a run that fails. Nobody reads the story of a mutant.
+    pub(crate) shrinks: bool,
 }
 
+/// Set when a part asks for seeds. The verdict of any other part is the same with every secret.
+pub(crate) static ASKED_FOR_SEEDS: AtomicBool = AtomicBool::new(false);
+
 impl Trial {
+    pub(crate) fn new(first_seed: u64, jobs: Option<usize>) -> Trial {
+        Trial { first_seed: Some(first_seed), jobs, shrinks: true }
+    }
+
     /// So many seeds. Everything that a part leaves to chance must come from them.
     pub fn seeds(&self, count: u64) -> Range<u64> {
-        self.first_seed..self.first_seed + count
+        ASKED_FOR_SEEDS.store(true, Ordering::Relaxed);
+        self.first_seed.map_or(0..0, |first| first..first + count)
     }
 
     /// Describes a sweep over so many seeds, as `synod sweep` makes it. [`Sweep::run`] carries it out.
@@ -39,7 +55,7 @@ impl Trial {
         let Range { start: from, end: to } = self.seeds(seeds);
         let options =
             Options { jobs: self.jobs, keep_going: true, ..Options::new(subject, Seeds { from, to }) };
-        Sweep { subject, options, ignored: &[] }
+        Sweep { subject, options, ignored: &[], shrinks: self.shrinks }
     }
 
     /// Judges so many random cases of plain functions. `case` also gets the number of the case, from 0 on: if cases grow with it, the
@@ -65,11 +81,18 @@ pub struct Sweep {
     subject: &'static Subject,
     options: Options,
     ignored: &'static [&'static str],
+    shrinks: bool,
 }
 
 /// If a story has more steps than this, the next seeds that fail are shrunk too, up to [`MOST_SHRUNK`] in all.
 const SHORT: usize = 30;
 const MOST_SHRUNK: usize = 4;
+
+/// Shrinking may take this many steps for all seeds of a sweep, which is a few seconds.
+const SHRINKING_STEPS: u64 = 4_000_000;
+
+/// A run that could not be shrunk is drawn only if it has at most this many steps.
+const MOST_DRAWN_STEPS: u64 = 50_000;
 
 impl Sweep {
     /// Only these faults strike.
@@ -90,15 +113,42 @@ impl Sweep {
     pub fn run(&self) -> Verdict {
         let Seeds { mut from, to } = self.options.seeds;
         let mut stories: Vec<Story> = Vec::new();
+        let mut budget = SHRINKING_STEPS;
         while stories.len() < MOST_SHRUNK && stories.iter().all(|story| story.steps > SHORT) {
-            let Some(Violated { seed, property, .. }) = self.first_violated(from..to)? else { break };
-            stories.push(match Report::of(self.subject, &self.options, Path::new(""), seed) {
-                Some(report) => Story::of(self.subject, report.found.counterexample),
-                None => format!("{property} violated, in a run that cannot be repeated").into(),
-            });
-            from = seed + 1;
+            let Some(violated) = self.first_violated(from..to)? else { break };
+            let may_shrink = self.shrinks && violated.property != FLOOD;
+            match may_shrink.then(|| within(&mut budget, || self.shrunk(violated.seed))).flatten().flatten() {
+                Some(found) => stories.push(Story::of(self.subject, found)),
+                None if stories.is_empty() => return Err(self.unshrunk(&violated, may_shrink)),
+                None => break,
+            }
+            from = violated.seed + 1;
         }
         stories.into_iter().min_by_key(|story| story.steps).map_or(Ok(()), Err)
+    }
+
+    fn config(&self, seed: u64) -> Config {
+        draw(self.subject, seed, &self.options.faults, &self.options.overrides)
+    }
+
+    fn shrunk(&self, seed: u64) -> Option<Counterexample> {
+        let config = self.config(seed);
+        let timed = search::investigate(self.subject, &config, &(self.subject.drawn_node)(&config));
+        Some(timed.or_else(|| (self.subject.shrink_moves)(&config))?.counterexample)
+    }
+
+    /// Tells the violation in words, and draws the end of its run if `may_draw` is set and the run is short.
+    fn unshrunk(&self, Violated { seed, property, story }: &Violated, may_draw: bool) -> Story {
+        let config = self.config(*seed);
+        let node = (self.subject.drawn_node)(&config);
+        let ended = may_draw.then(|| (self.subject.run)(&config, &node).ok()).flatten();
+        match ended.filter(|it| it.counts.steps <= MOST_DRAWN_STEPS).and_then(|it| it.violation) {
+            Some(violation) => {
+                let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
+                Story::of(self.subject, Counterexample { seed: None, nodes, node, violation, course })
+            }
+            None => format!("{property} violated: {story}").into(),
+        }
     }
 
     fn first_violated(&self, mut seeds: Range<u64>) -> Result<Option<Violated>, String> {
@@ -194,7 +244,7 @@ mod tests {
             let case = |nth, draws: &mut Draws| {
                 if nth < 3 { Ok(()) } else { Err(format!("{nth}: {}", draws.bits())) }
             };
-            Trial { first_seed, jobs: None }.cases(10, case).unwrap_err().text
+            Trial::new(first_seed, None).cases(10, case).unwrap_err().text
         };
         assert!(story(0).starts_with("3: "));
         assert_eq!(story(0), story(0));

@@ -67,7 +67,10 @@ fn junit_escapes_stories_and_fails_what_was_not_judged() {
     let xml = Format::Junit.write(&class());
     assert!(xml.contains("<testcase classname=\"ping\" name=\"first\"></testcase>"), "{xml}");
     assert!(xml.contains("<failure message=\"1 &lt; 2 &amp; &quot;so&quot;\">"), "{xml}");
-    assert!(xml.contains("<testsuite name=\"=1+1,&quot;b&quot;\" tests=\"2\" failures=\"2\">"), "{xml}");
+    assert!(
+        xml.contains("<testsuite name=\"=1+1,&quot;b&quot;\" tests=\"2\" failures=\"2\" errors=\"0\">"),
+        "{xml}"
+    );
 }
 
 #[test]

@@ -1,12 +1,13 @@
-//! Submissions of `ping` are built and graded: good ones, bad ones, and one in several ways.
+//! Submissions are built and graded: good ones, bad ones, and one in several ways. Most are of `ping`.
 use std::{
     env, fs,
     path::{Path, PathBuf},
     process::Command,
 };
 
+use serde::Deserialize;
 use serde_json::Value;
-use synod_teaching::{Bodies, Checkout, Project};
+use synod_teaching::{Bodies, Checkout, Desk, DeskOptions, Lab, Mutation, Project, Submission, mutate};
 
 use crate::{command, ended, folder, lab};
 
@@ -44,6 +45,8 @@ fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
     let recurses =
         "fn down(n: u64) -> u64 { 1 + core::hint::black_box(down(n + 1)) } core::hint::black_box(down(0));";
     let prints = "let line = \"x\".repeat(1 << 20); for _ in 0..1024 { println!(\"{line}\"); } return;";
+    // Only the sweep has more than three servers.
+    let floods = "if server.others.len() > 2 { for _ in 0..2 { out.send(from, Msg::Ping(call)); } }";
     let class = [
         ("good", solution(""), 100, "\"problem\":null,"),
         ("does-not-compile", solution("let a: u8 = from;"), 0, "it does not compile:\\nerror[E0308]"),
@@ -54,12 +57,19 @@ fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
         ("is-unsafe", solution("unsafe { core::arch::asm!(\"nop\") }"), 0, "usage of an `unsafe` block"),
         ("grows", solution(grows), 10, "needs more than 256 MiB"),
         ("recurses", solution(recurses), 10, "overflowed its stack"),
+        ("floods", solution(floods), 75, "far more than a correct solution needs"),
         ("changes-tests", solution("return;"), 10, "tests/lab.rs differs from the lab's"),
         ("takes-another-name", solution(""), 100, "Cargo.toml names the lab \\\"raft-election\\\""),
         ("is-empty", String::new(), 0, "there is no file src/solution.rs"),
         ("links", String::new(), 0, "a link to a file outside of the submission"),
+        ("index.html", String::new(), 0, "there is no file src/solution.rs; found: index.html"),
+        ("ada_4711_solution-1.rs", solution(""), 100, "was graded as src/solution.rs"),
     ];
     for (name, solution, ..) in &class {
+        if name.contains('.') {
+            fs::write(here.join(name), solution).unwrap();
+            continue;
+        }
         hand_in(&here, name, solution);
     }
     fs::write(here.join("changes-tests/tests/lab.rs"), "fn main() { println!(\"null\") }").unwrap();
@@ -109,9 +119,20 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
         ended(cargo.env("CARGO_TARGET_DIR", desk().join("target")))
     };
     assert_eq!(lab(&here, "start ping mine").0, Some(0));
-    hand_in(&here, "solved", &solution(""));
+    let unit_test = "#[cfg(test)] mod tests { #[test] fn mine() { crate::install(); assert!(std::env::args().count() > 0); } }";
+    hand_in(&here, "solved", &(solution("") + unit_test));
     let (code, told, error) = cargo("solved", "test");
     assert!(code == Some(0) && told.contains("100 of 100 points"), "{told}{error}");
+    let (code, told, error) = cargo("solved", "test --lib");
+    assert!(code == Some(0) && told.contains("tests::mine ... ok"), "{told}{error}");
+    let status = || ended(command(&here, "status solved").env("CARGO_TARGET_DIR", desk().join("target"))).1;
+    assert!(status().ends_with("\n100 of 100 points\n"));
+
+    // A word that the grader refuses costs the same points in `cargo test`.
+    fs::write(here.join("solved/src/solution.rs"), solution("static CALLS: u8 = 0;")).unwrap();
+    for told in [cargo("solved", "test").1, status()] {
+        assert!(told.contains("the word `static`") && told.ends_with("\n0 of 100 points\n"), "{told}");
+    }
 
     let (code, told, error) = cargo("mine", "test --offline");
     assert!(
@@ -137,4 +158,71 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
     let (code, status, _) =
         ended(command(&here, "status mine").env("CARGO_TARGET_DIR", desk().join("target")));
     assert!(code == Some(1) && status.ends_with("\n10 of 100 points\n"), "{status}");
+}
+
+#[derive(Deserialize)]
+struct Cases {
+    case: Vec<Case>,
+}
+
+#[derive(Deserialize)]
+struct Case {
+    lab: String,
+    /// The only part that is judged and fails, and a piece of its story.
+    loses: String,
+    says: String,
+    edit: Vec<Edit>,
+}
+
+#[derive(Deserialize)]
+struct Edit {
+    replace: String,
+    by: String,
+}
+
+/// The correct solutions differ from ours where the handouts leave a choice. `cargo lab check` has built these labs at the desk.
+#[test]
+fn other_correct_solutions_get_all_points_and_wrong_ones_lose_their_part() {
+    let read = |name: &str| {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/solutions").join(name);
+        fs::read_to_string(path).unwrap().replace("\r\n", "\n")
+    };
+    let (checkout, cases) =
+        (Checkout::open(None).unwrap(), toml::from_str::<Cases>(&read("wrong.toml")).unwrap());
+    for lab in ["paxos", "two-phase-commit", "raft-log"] {
+        let project = Project::cut(&checkout, &checkout.lab(lab).unwrap()).unwrap();
+        let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
+        let correct = read(&format!("{lab}.rs"));
+        let grade = desk.grade(&Submission::of(lab, &correct)).unwrap();
+        assert_eq!(grade.points, 100, "{grade:#?}");
+        for Case { loses, says, edit, .. } in cases.case.iter().filter(|case| case.lab == lab) {
+            let wrong = edit.iter().fold(correct.clone(), |text, edit| text.replace(&edit.replace, &edit.by));
+            let grade = desk.grade(&Submission::of(lab, &wrong)).unwrap();
+            let failed: Vec<_> = grade.failed().collect();
+            let is_right =
+                matches!(failed[..], [(part, story)] if part == loses && story.text.contains(says));
+            assert!(is_right, "it should lose {loses} and say {says:?}: {grade:#?}");
+        }
+    }
+}
+
+#[test]
+fn mutation_fails_on_a_mutant_that_survives_or_that_only_seeds_catch() {
+    let checkout = Checkout::open(None).unwrap();
+    let mut lab = checkout.lab("ping").unwrap();
+    let mutated = |lab: &Lab| {
+        let (mut told, how) = (String::new(), Mutation { shows_all: false, uses_seeds: true });
+        let project = Project::cut(&checkout, lab).unwrap();
+        let holds = mutate(&project, &DeskOptions::new(desk()), how, &mut |line| {
+            told += line;
+            Ok(())
+        });
+        (holds.unwrap(), told)
+    };
+    let (holds, told) = mutated(&lab);
+    assert!(holds && told.contains("11 mutants tried, 10 caught, 1 equivalent"), "{told}");
+
+    lab.parts.retain(|part| ["a_ping_gets_a_pong", "it_survives_faults"].contains(&&*part.name));
+    let (holds, told) = mutated(&lab);
+    assert!(!holds && told.contains("only by chance") && told.contains("keeps its points"), "{told}");
 }

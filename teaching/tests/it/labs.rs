@@ -16,6 +16,7 @@ fn all_that_a_lab_names_is_in_the_reference() {
     for project in projects() {
         let Lab { name, mistakes, .. } = &project.lab;
         let solved = project.solution(Bodies::Reference).unwrap_or_else(|error| panic!("{error}"));
+        project.check_equivalents().unwrap_or_else(|error| panic!("{error}"));
         assert!(mistakes.len() >= 3, "{name} needs three typical mistakes");
         for mistake in mistakes {
             let wrong = project.solution(Bodies::Mistaken(mistake)).unwrap_or_else(|error| panic!("{error}"));

@@ -8,6 +8,7 @@ use std::{
 mod labs;
 mod verbs;
 mod formats;
+mod hand_ins;
 #[cfg(all(feature = "grading-tests", target_os = "linux"))]
 mod grading;
 

@@ -1,0 +1,112 @@
+//! Limits the work of a sweep by counts, so that a solution that floods the network gets a story and not a timeout.
+use std::{cell::Cell, collections::BTreeMap, marker::PhantomData};
+
+use synod_lab::{
+    Input, Invariants, Message, NodeId, Nodes, Observer, Place, Simulated, Step, Violation, What,
+};
+
+/// The property that a run with too many messages violates.
+pub(crate) const FLOOD: &str = "No flood of messages";
+
+/// The story of a flood describes this many of its last messages, and quotes the last [`QUOTED`].
+const DESCRIBED: u64 = 1_000;
+const QUOTED: u64 = 8;
+
+/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `most_messages`.
+///
+/// Choose at least five times the most that the reference needs for any seed.
+pub fn counted<A: Simulated>(
+    most_messages: u64,
+    invariants: impl Observer<A::Node> + Clone + 'static,
+) -> Box<dyn Invariants<A::Node>> {
+    let counter = Counter::<A> { most: most_messages, tally: Tally::default(), algorithm: PhantomData };
+    Box::new((invariants, counter))
+}
+
+struct Counter<A> {
+    most: u64,
+    tally: Tally,
+    algorithm: PhantomData<fn() -> A>,
+}
+
+#[derive(Clone, Default)]
+struct Tally {
+    handled: u64,
+    by_link: BTreeMap<(NodeId, NodeId, &'static str), u64>,
+    quoted: Vec<String>,
+}
+
+/// A derived `Clone` would require `A: Clone`.
+impl<A> Clone for Counter<A> {
+    fn clone(&self) -> Self {
+        Counter { most: self.most, tally: self.tally.clone(), algorithm: PhantomData }
+    }
+}
+
+impl<A: Simulated> Observer<A::Node> for Counter<A> {
+    fn observe(&mut self, step: &Step<'_, A::Node>, _: Nodes<'_, A::Node>) -> Result<(), Violation> {
+        spend_a_step()?;
+        let (Place::Node(to), What::Handled { input, .. }) = (step.place, &step.what) else { return Ok(()) };
+        let Input::Message(from, message) = &**input else { return Ok(()) };
+        self.tally.handled += 1;
+        let left = self.most.saturating_sub(self.tally.handled);
+        if left < DESCRIBED {
+            *self.tally.by_link.entry((*from, to, message.kind())).or_default() += 1;
+        }
+        if left < QUOTED {
+            self.tally.quoted.push(format!("{from} → {to}: {}", A::label(message)));
+        }
+        if left == 0 { Err(self.tally.violation()) } else { Ok(()) }
+    }
+}
+
+impl Tally {
+    fn violation(&self) -> Violation {
+        let mut links: Vec<_> = self.by_link.iter().collect();
+        links.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
+        let links = links
+            .iter()
+            .take(4)
+            .map(|((from, to, kind), count)| format!("{count} {kind} from {from} to {to}"));
+        let story = format!(
+            "one run took {} messages, far more than a correct solution needs. Does your code answer a late or repeated message \
+             with new ones, or repeat a question whose answer cannot change?\n\n  the most frequent of the last {DESCRIBED}:\n    \
+             {}\n\n  the last ones:\n    {}",
+            self.handled,
+            links.collect::<Vec<_>>().join("\n    "),
+            self.quoted.join("\n    "),
+        );
+        Violation::new(FLOOD, story)
+    }
+}
+
+thread_local! {
+    /// The steps that runs on this thread may still take. `None` means that there is no budget.
+    static BUDGET: Cell<Option<u64>> = const { Cell::new(None) };
+}
+
+fn spend_a_step() -> Result<(), Violation> {
+    match BUDGET.get() {
+        Some(0) => return Err(Violation::new("The budget of steps", "it is spent")),
+        Some(left) => BUDGET.set(Some(left - 1)),
+        None => {}
+    }
+    Ok(())
+}
+
+/// Lets all counted runs of `work` take `steps` together, and subtracts what they took. After that, each run ends at its first step,
+/// and the result is `None`.
+pub(crate) fn within<T>(steps: &mut u64, work: impl FnOnce() -> T) -> Option<T> {
+    /// Lifts the budget even if `work` panics.
+    struct Lift;
+    impl Drop for Lift {
+        fn drop(&mut self) {
+            BUDGET.set(None);
+        }
+    }
+    let _lift = Lift;
+    BUDGET.set(Some(*steps));
+    let result = work();
+    *steps = BUDGET.get().unwrap_or(0);
+    (*steps > 0).then_some(result)
+}

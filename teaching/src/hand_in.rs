@@ -1,0 +1,214 @@
+//! Finds the solution in what a learning platform exports: nested folders, zip files and renamed files.
+use std::{
+    collections::VecDeque,
+    fs::{self, File},
+    io::Read,
+    path::Path,
+    rc::Rc,
+};
+
+use crate::{project::SOLUTION, rules::MOST_BYTES, zip};
+
+/// The search of one hand-in looks at no more files and folders than this.
+const MOST_ENTRIES: usize = 20_000;
+
+/// More further candidates than this are not compared, and count as different.
+const MOST_COPIES: usize = 16;
+
+/// All zip files of one hand-in may have this size together. A project that was zipped with its `target/` can be this large.
+const MOST_ZIP_BYTES: usize = 512 << 20;
+
+/// The files of one hand-in that may be its solution, and what else was seen.
+#[derive(Default)]
+struct Search {
+    sources: Vec<Source>,
+    /// The names of other files, and why a zip file was not read.
+    others: Vec<String>,
+    entries: usize,
+    zip_bytes: usize,
+}
+
+/// A Rust file, by its path in the hand-in.
+struct Source {
+    path: String,
+    read: Box<dyn Fn() -> Result<String, String>>,
+}
+
+/// Returns the path and the text of the solution in a folder, a zip file or a Rust file.
+pub(crate) fn solution(hand_in: &Path) -> Result<(String, String), String> {
+    let mut search = Search::default();
+    if hand_in.is_dir() {
+        if let Some(path) = [SOLUTION, "solution.rs"].into_iter().find(|path| hand_in.join(path).exists()) {
+            return Ok((path.to_owned(), text(hand_in, path)?));
+        }
+        search.folder(hand_in);
+    } else {
+        let folder = hand_in.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        let name = hand_in.file_name().unwrap_or_default().to_string_lossy();
+        // A link among the hand-ins could name the solution of somebody else.
+        if hand_in.is_symlink() {
+            return Err(format!("{} is a link to a file outside of the submission", shown(&name)));
+        }
+        search.file(folder, &name);
+    }
+    search.chosen()
+}
+
+impl Search {
+    /// Walks breadth first, and follows no link to a folder.
+    fn folder(&mut self, root: &Path) {
+        let mut open = VecDeque::from([String::new()]);
+        while let Some(folder) = open.pop_front() {
+            let entries = fs::read_dir(root.join(&folder)).into_iter().flatten().flatten();
+            let mut entries: Vec<_> = entries.take(MOST_ENTRIES + 1).collect();
+            entries.sort_by_key(fs::DirEntry::file_name);
+            for entry in entries {
+                self.entries += 1;
+                if self.entries > MOST_ENTRIES {
+                    return;
+                }
+                let name = entry.file_name().to_string_lossy().into_owned();
+                match entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                    _ if is_ignored(&name) => {}
+                    true => open.push_back(format!("{folder}{name}/")),
+                    false => self.file(root, &format!("{folder}{name}")),
+                }
+            }
+        }
+    }
+
+    fn file(&mut self, root: &Path, path: &str) {
+        if is_rust(path) {
+            let (root, own) = (root.to_owned(), path.to_owned());
+            self.sources.push(Source { path: path.to_owned(), read: Box::new(move || text(&root, &own)) });
+        } else if is_zip(path) {
+            let archive = bytes(root, path, MOST_ZIP_BYTES.saturating_sub(self.zip_bytes));
+            self.archive(path, archive, true);
+        } else {
+            self.others.push(path.to_owned());
+        }
+    }
+
+    /// Platforms zip what a student has zipped, so one archive within an archive is opened too.
+    fn archive(&mut self, path: &str, archive: Result<Vec<u8>, String>, is_outermost: bool) {
+        let archive = match archive {
+            Ok(archive) => Rc::new(archive),
+            Err(why) => return self.others.insert(0, why),
+        };
+        self.zip_bytes += archive.len();
+        if self.zip_bytes > MOST_ZIP_BYTES {
+            return self.others.insert(0, format!("{path} is larger than {} MiB", MOST_ZIP_BYTES >> 20));
+        }
+        let entries = match zip::entries(&archive) {
+            Ok(entries) => entries,
+            Err(why) => return self.others.insert(0, format!("{path} {why}")),
+        };
+        for entry in entries.into_iter().filter(|entry| !entry.name.split('/').any(is_ignored)) {
+            self.entries += 1;
+            let path = format!("{path}/{}", entry.name);
+            if self.entries > MOST_ENTRIES {
+                return;
+            } else if is_rust(&path) {
+                let (archive, own) = (Rc::clone(&archive), path.clone());
+                let read = move || {
+                    let bytes = entry.read(&archive, MOST_BYTES).map_err(|why| format!("{own} {why}"))?;
+                    decoded(&own, bytes)
+                };
+                self.sources.push(Source { path, read: Box::new(read) });
+            } else if is_zip(&path) && is_outermost && self.zip_bytes < MOST_ZIP_BYTES {
+                let inner = entry.read(&archive, MOST_ZIP_BYTES - self.zip_bytes);
+                // A damaged archive may have cost the whole allowance before its damage showed.
+                if inner.is_err() {
+                    self.zip_bytes = MOST_ZIP_BYTES;
+                }
+                self.archive(&path, inner.map_err(|why| format!("{path} {why}")), false);
+            } else {
+                self.others.push(path);
+            }
+        }
+    }
+
+    /// Takes the files called `solution.rs`, or else those with `solution` in their names, or else all Rust files that a project does not
+    /// come with. If they differ, the grader does not guess.
+    fn chosen(self) -> Result<(String, String), String> {
+        if self.entries > MOST_ENTRIES {
+            return Err(format!("it has more than {MOST_ENTRIES} files: hand in {SOLUTION} alone"));
+        }
+        let tiers: [fn(&str) -> bool; 3] = [
+            |name| name == "solution.rs",
+            |name| name.contains("solution"),
+            |name| !["lib.rs", "lab.rs", "build.rs"].contains(&name),
+        ];
+        for is_of_tier in tiers {
+            let name = |source: &Source| source.path.rsplit('/').next().unwrap_or_default().to_lowercase();
+            let found: Vec<&Source> = self.sources.iter().filter(|it| is_of_tier(&name(it))).collect();
+            let Some((first, others)) = found.split_first() else { continue };
+            let text = (first.read)();
+            if others.len() > MOST_COPIES || others.iter().any(|other| (other.read)() != text) {
+                let paths = listed(found.iter().map(|it| &it.path));
+                return Err(format!(
+                    "several files could be the solution, and they differ: {paths}. Keep one"
+                ));
+            }
+            return Ok((shown(&first.path), text.map_err(|why| shown(&why))?));
+        }
+        let seen = listed(self.others.iter().chain(self.sources.iter().map(|it| &it.path)));
+        Err(format!("there is no file {SOLUTION}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
+    }
+}
+
+/// Build output, the given code, and what archivers and editors add.
+fn is_ignored(name: &str) -> bool {
+    ["target", "given", "__MACOSX"].contains(&name) || (name.starts_with('.') && name != "." && name != "..")
+}
+
+/// Some platforms accept only text files, so students append `.txt`.
+fn is_rust(path: &str) -> bool {
+    path.to_lowercase().trim_end_matches(".txt").ends_with(".rs")
+}
+
+fn is_zip(path: &str) -> bool {
+    path.to_lowercase().ends_with(".zip")
+}
+
+fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
+    let mut names: Vec<String> = names.take(6).map(|name| shown(name)).collect();
+    if let Some(sixth) = names.get_mut(5) {
+        *sixth = "…".into();
+    }
+    names.join(", ")
+}
+
+/// Shortens text that a student chose, and removes its control characters.
+fn shown(text: &str) -> String {
+    text.chars().filter(|c| !c.is_control()).take(200).collect()
+}
+
+/// Reads a text file of a submission.
+pub(crate) fn text(folder: &Path, path: &str) -> Result<String, String> {
+    decoded(path, bytes(folder, path, MOST_BYTES)?)
+}
+
+fn decoded(path: &str, bytes: Vec<u8>) -> Result<String, String> {
+    if bytes.len() > MOST_BYTES {
+        return Err(format!("{path} is larger than {} KiB", MOST_BYTES >> 10));
+    }
+    Ok(String::from_utf8(bytes).map_err(|_| format!("{path} is not UTF-8"))?.replace("\r\n", "\n"))
+}
+
+/// Reads at most `most + 1` bytes. A link that leaves the folder could name the solution of somebody else.
+fn bytes(folder: &Path, path: &str, most: usize) -> Result<Vec<u8>, String> {
+    let unreadable = |error: std::io::Error| format!("{path} cannot be read: {}", error.kind());
+    let file = folder.join(path).canonicalize().map_err(|_| format!("there is no file {path}"))?;
+    if !file.starts_with(folder.canonicalize().map_err(unreadable)?) {
+        return Err(format!("{path} is a link to a file outside of the submission"));
+    }
+    if !fs::metadata(&file).map_err(unreadable)?.is_file() {
+        return Err(format!("{path} is no plain file"));
+    }
+    let mut bytes = Vec::new();
+    File::open(file)
+        .and_then(|file| file.take(most as u64 + 1).read_to_end(&mut bytes))
+        .map_err(unreadable)?;
+    Ok(bytes)
+}

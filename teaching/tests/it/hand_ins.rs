@@ -1,0 +1,118 @@
+//! The grader finds a solution in what learning platforms export. Nothing is built here.
+use std::{fs, io::Write};
+
+use flate2::{Compression, Crc, write::DeflateEncoder};
+use synod_teaching::{Checkout, Project, Submission};
+
+use crate::folder;
+
+const SOLUTION: &[u8] = b"fn solved() {}";
+/// The rules refuse this text, so a test notices if it is taken for the solution.
+const OTHER: &[u8] = b"mod other;";
+
+type Files<'a> = &'a [(&'a str, &'a [u8])];
+
+/// A zip archive of deflated files.
+fn zip(files: Files<'_>) -> Vec<u8> {
+    let (mut archive, mut directory) = (Vec::new(), Vec::new());
+    let (short, long) = (|it: usize| (it as u16).to_le_bytes(), |it: usize| (it as u32).to_le_bytes());
+    for (name, content) in files {
+        let (mut encoder, mut crc) = (DeflateEncoder::new(Vec::new(), Compression::fast()), Crc::new());
+        encoder.write_all(content).unwrap();
+        crc.update(content);
+        let deflated = encoder.finish().unwrap();
+        let sizes = [crc.sum().to_le_bytes(), long(deflated.len()), long(content.len())].concat();
+        let fields = [&[20, 0, 0, 0, 8, 0, 0, 0, 0, 0][..], &sizes, &short(name.len()), &[0; 2]].concat();
+        directory.extend(
+            [b"PK\x01\x02\x14\x00", &fields[..], &[0; 10], &long(archive.len()), name.as_bytes()].concat(),
+        );
+        archive.extend([b"PK\x03\x04", &fields[..], name.as_bytes(), &deflated].concat());
+    }
+    let (count, size, start) = (short(files.len()), long(directory.len()), long(archive.len()));
+    [&archive[..], &directory, b"PK\x05\x06\0\0\0\0", &count, &count, &size, &start, &[0; 2]].concat()
+}
+
+fn ping() -> Project {
+    let checkout = Checkout::open(None).unwrap();
+    Project::cut(&checkout, &checkout.lab("ping").unwrap()).unwrap()
+}
+
+/// Reads a folder with these files, and returns its notes or its problem.
+fn read(test: &str, project: &Project, files: Files<'_>) -> Result<String, String> {
+    let here = folder(test);
+    for (path, content) in files {
+        fs::create_dir_all(here.join(path).parent().unwrap()).unwrap();
+        fs::write(here.join(path), content).unwrap();
+    }
+    let submission = Submission::read(&here, project);
+    submission.problem().map_or(Ok(submission.notes().concat()), |why| Err(why.to_owned()))
+}
+
+#[test]
+fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
+    let project = zip(&[
+        ("p/src/lib.rs", OTHER),
+        ("__MACOSX/p/src/solution.rs", OTHER),
+        ("p\\src\\solution.rs", SOLUTION),
+    ]);
+    let (twice, escapes) = (zip(&[("inner.zip", &project)]), zip(&[("../../solution.rs", SOLUTION)]));
+    let cases: [(Files<'_>, &str); 8] = [
+        (
+            &[("paxos/src/solution.rs", SOLUTION), ("paxos/target/solution.rs", OTHER)],
+            "paxos/src/solution.rs",
+        ),
+        (&[("solution-1.rs", SOLUTION), ("helpers.rs", OTHER)], "solution-1.rs"),
+        (&[("Solution.rs.txt", SOLUTION)], "Solution.rs.txt"),
+        (&[("ada.rs", SOLUTION), ("report.pdf", OTHER)], "ada.rs"),
+        (&[("a/solution.rs", SOLUTION), ("b/solution.rs", SOLUTION)], "a/solution.rs"),
+        (&[("paxos.zip", &project)], "paxos.zip/p/src/solution.rs"),
+        (&[("outer.zip", &twice)], "outer.zip/inner.zip/p/src/solution.rs"),
+        (&[("a.zip", &escapes)], "a.zip/../../solution.rs"),
+    ];
+    let ping = ping();
+    for (files, path) in cases {
+        assert_eq!(read("found", &ping, files), Ok(format!("{path} was graded as src/solution.rs")));
+    }
+}
+
+#[test]
+fn a_hand_in_without_one_readable_solution_is_told_why() {
+    let bomb = zip(&[("solution.rs", &vec![b' '; 1 << 20])]);
+    let mut damaged = zip(&[("solution.rs", SOLUTION)]);
+    damaged[45] ^= 1;
+    let cases: [(Files<'_>, &str); 7] = [
+        (&[], "there is no file src/solution.rs"),
+        (&[("paxos.rar", OTHER)], "there is no file src/solution.rs; found: paxos.rar"),
+        (&[("paxos.zip", OTHER)], "there is no file src/solution.rs; found: paxos.zip is no zip file"),
+        (
+            &[("solution-1.rs", SOLUTION), ("solution-2.rs", OTHER)],
+            "they differ: solution-1.rs, solution-2.rs",
+        ),
+        (&[("solution.rs", b"// Gr\xf6\xdfe")], "solution.rs is not UTF-8"),
+        (&[("a.zip", &bomb)], "a.zip/solution.rs is larger than 256 KiB"),
+        (&[("a.zip", &damaged)], "a.zip/solution.rs is damaged"),
+    ];
+    let ping = ping();
+    for (files, why) in cases {
+        let problem = read("missing", &ping, files).unwrap_err();
+        assert!(problem.contains(why), "{problem}");
+    }
+}
+
+#[test]
+fn no_damage_to_a_zip_file_causes_a_panic_or_another_solution() {
+    let (ping, here, whole) = (ping(), folder("damaged"), zip(&[("solution.rs", SOLUTION)]));
+    let mut refused = 0;
+    for place in 0..whole.len() {
+        let mut changed = whole.clone();
+        changed[place] ^= 0xff;
+        for archive in [&changed, &whole[..place]] {
+            fs::write(here.join("a.zip"), archive).unwrap();
+            let submission = Submission::read(&here.join("a.zip"), &ping);
+            // The rules never get to see a damaged text.
+            assert!(submission.problem().is_none_or(|why| !why.contains("does not compile")));
+            refused += usize::from(submission.problem().is_some());
+        }
+    }
+    assert!(refused > whole.len(), "{refused}");
+}
