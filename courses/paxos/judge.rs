@@ -5,7 +5,7 @@ use synod_paxos::{
     Ballot,
     single::{self, Config, PaxosEvent, PaxosMessage, Phase, Timer, Watch},
 };
-use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, script};
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
@@ -95,6 +95,19 @@ pub fn promises_are_kept(_: &Trial) -> Verdict {
             asked(cluster, 1, 2)? > first,
             &format!("n1 has used {first} before its crash, and needs a later ballot"),
         )
+    })?;
+    among(3, |cluster| {
+        cluster.call(1, 1, 10)?;
+        promise(cluster, 1, 2)?;
+        cluster.deliver(1, 2, "Accept")?;
+        cluster.fire(1, Timer::Retry)?;
+        let later = asked(cluster, 1, 2)?;
+        promise(cluster, 1, 2)?;
+        cluster.deliver(1, 2, "Accept")?;
+        let claim = format!(
+            "n2 votes for 10 again, and must record that vote with ballot {later}: the next proposer goes by the ballots of votes"
+        );
+        cluster.expect(cluster.node(2).vote().is_some_and(|vote| vote.ballot == later), &claim)
     })
 }
 
@@ -123,6 +136,24 @@ pub fn an_earlier_vote_binds(_: &Trial) -> Verdict {
             cluster.expect(proposed(cluster, 3, 4) == Some(value), &claim)
         })?;
     }
+    // The number of votes may not decide either.
+    among(5, |cluster| {
+        cluster.call(1, 1, 10)?;
+        promise(cluster, 1, 2)?;
+        promise(cluster, 1, 3)?;
+        cluster.deliver(1, 2, "Accept")?;
+        cluster.call(2, 5, 50)?;
+        promise(cluster, 5, 3)?;
+        promise(cluster, 5, 4)?;
+        cluster.deliver(5, 3, "Accept")?;
+        cluster.deliver(5, 4, "Accept")?;
+        cluster.forget_messages();
+        cluster.fire(1, Timer::Retry)?;
+        promise(cluster, 1, 2)?;
+        promise(cluster, 1, 3)?;
+        let claim = "n1 knows of two votes for 10 and one for 50. That one is the latest, and 50 is chosen: n1 must propose 50";
+        cluster.expect(proposed(cluster, 1, 2) == Some(50), claim)
+    })?;
     among(3, |cluster| {
         cluster.call(1, 1, 10)?;
         cluster.deliver(1, 2, "Prepare")?;
@@ -161,6 +192,29 @@ pub fn votes_count_in_one_ballot(_: &Trial) -> Verdict {
             cluster.node(3).chosen().is_some(),
             "n3 has heard of two votes in the later ballot, and should learn 10",
         )
+    })?;
+    among(3, |cluster| {
+        cluster.call(1, 1, 10)?;
+        promise(cluster, 1, 2)?;
+        cluster.deliver(1, 3, "Accepted")?;
+        cluster.call(2, 2, 20)?;
+        promise(cluster, 2, 3)?;
+        cluster.deliver(2, 1, "Accept")?;
+        cluster.deliver(1, 3, "Accepted")?;
+        cluster.deliver(2, 3, "Accepted")?;
+        let claim = "n1's vote for 20 replaces its earlier one for 10, and n2 has voted for 20 too: n3 should learn 20";
+        cluster.expect(cluster.node(3).chosen().is_some(), claim)
+    })?;
+    among(3, |cluster| {
+        cluster.call(1, 1, 10)?;
+        promise(cluster, 1, 2)?;
+        for acceptor in [2, 3] {
+            cluster.deliver(1, acceptor, "Accept")?;
+            cluster.deliver(acceptor, 1, "Accepted")?;
+        }
+        let learns = |effect: &Effect<PaxosNode>| matches!(effect, Effect::Event(PaxosEvent::Learned { .. }));
+        let claim = "n1 has learned 10 from two votes, and must not call `learn` again for the third";
+        cluster.expect(!cluster.effects(1).iter().any(learns), claim)
     })
 }
 
@@ -180,6 +234,22 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    among(3, |cluster| {
+        cluster.call(1, 1, 10)?;
+        cluster.settle_among(&[1, 2])?;
+        cluster.forget_messages();
+        cluster.call(2, 3, 30)?;
+        cluster.settle()?;
+        for _ in 0..2 {
+            if cluster.answer(2).is_none() {
+                cluster.fire(3, Timer::Retry)?;
+                cluster.settle()?;
+            }
+        }
+        let claim = "n3 has missed all votes, and should learn 10 by a ballot of its own. For that, n1 and n2 have to go on \
+                     promising and voting after they have learned";
+        cluster.expect(cluster.answer(2) == Some(&10), claim)
+    })?;
     trial.sweep::<Paxos>(200).run()
 }
 
@@ -224,7 +294,7 @@ impl Simulated for Paxos {
     }
 
     fn invariants() -> Box<dyn Invariants<PaxosNode>> {
-        Box::new(Watch::<u64>::default())
+        counted::<Self>(200_000, Watch::<u64>::default())
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {
