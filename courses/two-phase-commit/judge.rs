@@ -6,10 +6,10 @@ use std::time::Duration;
 use synod_atomic_commit::{
     CommitEvent, Config, Key, MicroOp, Past, Protocol, Protocol as CommitProtocol, Response, Run,
     Transaction, TxnId, Watch,
-    two_phase::{Timer, TwoPhase, TwoPhaseMessage},
+    two_phase::{Record, Timer, TwoPhase, TwoPhaseMessage},
 };
 use synod_model_check::{Budget, Scope};
-use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, library::*, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, library::*, script};
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
@@ -103,6 +103,32 @@ pub fn what_was_said_survives_a_crash(_: &Trial) -> Verdict {
         crash(cluster, 2)?;
         let remembers = cluster.node(2).persistent.committed.contains_key(&TXN);
         cluster.expect(remembers, "n1 has committed, and n2 has lost its decision")
+    })?;
+    begun(|cluster| {
+        vote(cluster, 1)?;
+        vote(cluster, 3)?;
+        let is_told = cluster.answer(1).is_some();
+        crash(cluster, 2)?;
+        let remembers = cluster.node(2).persistent.committed.contains_key(&TXN);
+        cluster.expect(remembers || !is_told, "c1 was told of the commit, and n2 has lost its decision")
+    })?;
+    begun(|cluster| {
+        cluster.fire(2, Timer::Votes(TXN))?;
+        is_told_of_the_abort(cluster)?;
+        let aborted = cluster.effects(2);
+        let is_record = |it: &Effect<TwoPhase>| matches!(it, Effect::Persist(Record::Aborted { .. }));
+        let mut before_the_answer = aborted.iter().take_while(|it| !matches!(it, Effect::Reply(..)));
+        let claim = "n2 must write `Aborted` before it tells c1: after a crash, a late copy of the call could still commit";
+        cluster.expect(before_the_answer.any(is_record), claim)
+    })?;
+    begun(|cluster| {
+        cluster.call(2, 3, appends(&[0], 20))?;
+        cluster.deliver(3, 1, "Prepare")?;
+        cluster.deliver(2, 1, "Prepare")?;
+        cluster.deliver(1, 2, "VoteNo")?;
+        crash(cluster, 1)?;
+        let remembers = cluster.node(1).branches().past(TXN) != Past::Never;
+        cluster.expect(remembers, "n2 has the no of n1, and n1 has lost it")
     })
 }
 
@@ -117,11 +143,20 @@ pub fn the_coordinator_is_asked(_: &Trial) -> Verdict {
         cluster.settle_among(&[1, 2])?;
         has_aborted(cluster, 1)
     })?;
-    // A participant asks too early, and then misses the decision.
+    // A participant asks too early. The coordinator may wait for the other vote, or abort.
     begun(|cluster| {
         vote(cluster, 1)?;
         cluster.fire(1, Timer::Doubt(TXN))?;
         cluster.settle_among(&[1, 2])?;
+        vote(cluster, 3)?;
+        cluster.settle_among(&[1, 2])?;
+        cluster.settle_among(&[2, 3])?;
+        let commits = !matches!(cluster.answer(1), Some(Response::Aborted { .. }));
+        has_ended(cluster, 1, commits)
+    })?;
+    // A participant misses the decision.
+    begun(|cluster| {
+        vote(cluster, 1)?;
         vote(cluster, 3)?;
         cluster.lose(2, 1, "Commit")?;
         cluster.settle_among(&[2, 3])?;
@@ -262,7 +297,7 @@ impl Simulated for Commit {
     }
 
     fn invariants() -> Box<dyn Invariants<TwoPhase>> {
-        Box::new(Watch::<TwoPhase>::default())
+        counted::<Self>(200_000, Watch::<TwoPhase>::default())
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {
