@@ -11,7 +11,7 @@ use synod_lab::{
 };
 use synod_raft::{Config, RaftEvent, RaftMessage, Request, Response, Server, Settings, Timer, Watch};
 use synod_simulator::KnobError;
-use synod_teaching_judge::{Done, Script};
+use synod_teaching_judge::{Done, Script, counted};
 
 use crate::{clients, rows};
 
@@ -81,7 +81,7 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn invariants() -> Box<dyn Invariants<FullNode>> {
-        L::invariants()
+        counted::<Self>(200_000, L::invariants())
     }
 
     fn properties(_: &Settings) -> &'static [&'static str] {

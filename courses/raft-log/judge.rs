@@ -1,4 +1,5 @@
 //! The parts of the lab `raft-log`.
+use synod_kv::Command;
 use synod_model_check::{Budget, Opening, Scope};
 use synod_raft::{Body, Index, Outcome, Timer, node::Role};
 use synod_teaching_judge::{Done, Trial, Verdict, explore, library::*, script};
@@ -74,6 +75,21 @@ pub fn conflicts_are_overwritten(_: &Trial) -> Verdict {
         cluster.settle_among(&[1, 2])?;
         cluster
             .expect(has_the_log_of(cluster, 1, 2), "n1's entries of term 1 should have given way to n2's log")
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        // n1's log is too short for n2's first message, and its only entry conflicts too.
+        elect(cluster, 1, &[2])?;
+        elect(cluster, 2, &[3])?;
+        cluster.call(1, 2, put(1))?;
+        cluster.restart(2)?;
+        elect(cluster, 2, &[3])?;
+        round_trip(cluster, 2, 1)?;
+        let why =
+            "a `Conflict` says where to try next, and not that anything matches: n1 has none of n2's entries";
+        cluster.expect(match_index(cluster, 2, 1) == Index::ZERO, why)?;
+        cluster.settle_among(&[1, 2])?;
+        cluster
+            .expect(has_the_log_of(cluster, 1, 2), "n1's entry of term 1 should have given way to n2's log")
     })
 }
 
@@ -93,11 +109,36 @@ pub fn late_messages_change_nothing(_: &Trial) -> Verdict {
     })?;
     script::<Raft>(3, settings(3), |cluster| {
         elect(cluster, 1, &[2])?;
+        cluster.deliver_a_copy(1, 2, APPEND)?;
+        cluster.deliver(2, 1, REPLY)?;
+        cluster.fire(1, Timer::Heartbeat)?;
+        cluster.deliver_newest(1, 2, APPEND)?;
+        let committed = commits(cluster, 2);
+        cluster.deliver(1, 2, APPEND)?;
+        let why = "the late copy was sent before entry 1 was committed, and must not lower n2's commit index";
+        cluster.expect(commits(cluster, 2) == committed, why)
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        // n2's answer is lost, so n1 sends entry 1 again, together with entry 2.
+        elect(cluster, 1, &[2])?;
+        cluster.deliver(1, 2, APPEND)?;
+        cluster.lose(2, 1, REPLY)?;
+        cluster.call(1, 1, put(1))?;
+        for _ in 0..3 {
+            cluster.fire(1, Timer::Heartbeat)?;
+        }
+        cluster.settle_among(&[1, 2])?;
+        cluster.expect(has_the_log_of(cluster, 2, 1), "n2 has entry 1 already, and should add only entry 2")
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        elect(cluster, 1, &[2])?;
         cluster.fire(2, Timer::Election)?;
         cluster.deliver(2, 3, "RequestVote")?;
         round_trip(cluster, 1, 3)?;
         let is_empty = cluster.node(3).log().last_index() == Index::ZERO;
         cluster.expect(is_empty, "n3 is in term 2, and must take no entry from the leader of term 1")?;
+        let why = "n3 is in term 2, and must not follow the leader of term 1";
+        cluster.expect(cluster.node(3).leader().is_none(), why)?;
         cluster.expect(!cluster.node(1).is_leader(), "n3's answer should have told n1 of term 2")
     })?;
     script::<Raft>(3, settings(3), |cluster| {
@@ -121,6 +162,12 @@ pub fn only_safe_entries_are_committed(_: &Trial) -> Verdict {
     let mut one_by_one = settings(3);
     one_by_one.max_entries_per_append = 1;
     script::<Raft>(3, one_by_one, figure_8)?;
+    script::<Raft>(5, settings(5), |cluster| {
+        elect(cluster, 1, &[2, 3])?;
+        cluster.deliver(1, 2, APPEND)?;
+        cluster
+            .expect(commits(cluster, 2) == 0, "n1 has not committed entry 1, so n2 must not commit it either")
+    })?;
     script::<Raft>(3, settings(3), |cluster| {
         // All have entry 1. n1 has another entry 2 than the one that n2 and n3 commit.
         elect(cluster, 1, &[2])?;
@@ -161,15 +208,30 @@ fn figure_8(cluster: &mut Cluster<'_>) -> Done {
 pub fn a_follower_catches_up_quickly(_: &Trial) -> Verdict {
     script::<Raft>(3, settings(3), |cluster| {
         part_the_logs(cluster, 4)?;
-        for _ in 0..3 {
-            if !has_the_log_of(cluster, 1, 2) {
-                round_trip(cluster, 2, 1)?;
-            }
-        }
-        let why =
-            "n1 has five entries of one term that conflict, and should have n2's log after three round trips";
-        cluster.expect(has_the_log_of(cluster, 1, 2), why)
+        catches_up(cluster, "n1 has five entries of one term that conflict")
+    })?;
+    let mut two_by_two = settings(3);
+    two_by_two.max_entries_per_append = 2;
+    script::<Raft>(3, two_by_two, |cluster| {
+        elect(cluster, 3, &[1])?;
+        (1..=4).try_for_each(|client| cluster.call(client, 3, put(client.into())))?;
+        cluster.settle()?;
+        part_the_logs(cluster, 0)?;
+        catches_up(
+            cluster,
+            "a message holds two entries here. n1 has the first five, which need not be sent again",
+        )
     })
+}
+
+fn catches_up(cluster: &mut Cluster<'_>, situation: &str) -> Done {
+    for _ in 0..3 {
+        if !has_the_log_of(cluster, 1, 2) {
+            round_trip(cluster, 2, 1)?;
+        }
+    }
+    let why = format!("{situation}, and should have n2's log after three round trips");
+    cluster.expect(has_the_log_of(cluster, 1, 2), &why)
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
@@ -191,6 +253,18 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        elect(cluster, 1, &[2])?;
+        for (client, request) in [(1, Command::Get { key: 1 }.into()), (2, put(1))] {
+            cluster.call(client, 1, request)?;
+            cluster.settle_among(&[1, 2])?;
+            cluster.expect(
+                cluster.answer(client).is_some(),
+                &format!("n1 and n2 are a majority, so c{client} should be answered"),
+            )?;
+        }
+        Ok(())
+    })?;
     trial.sweep::<Raft>(500).run()
 }
 
