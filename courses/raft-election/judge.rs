@@ -78,6 +78,14 @@ pub fn one_vote_a_term(_: &Trial) -> Verdict {
     })?;
     script::<Raft>(3, settings(3), |cluster| {
         cluster.fire(1, Timer::Election)?;
+        cluster.deliver(1, 2, "RequestVote")?;
+        cluster.crash(1, 9)?;
+        cluster.boot(1)?;
+        let remembers = cluster.node(1).voted_for() == Some(NodeId(1));
+        cluster.expect(remembers, "n1 has asked for votes in term 1, and its crash took its own vote")
+    })?;
+    script::<Raft>(3, settings(3), |cluster| {
+        cluster.fire(1, Timer::Election)?;
         cluster.fire(2, Timer::Election)?;
         ask(cluster, 1, 3, true, "n3 has not voted in term 1, and should vote for n1")?;
         cluster.deliver(3, 1, "RequestVoteReply")?;
@@ -188,6 +196,20 @@ pick = [{ do = "crash", who = "leader", lasts = "3s..3s" }]
 
 /// §5.6
 pub fn there_is_a_leader_in_time(trial: &Trial) -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        let has_set_its_timer = |cluster: &Cluster<'_>| {
+            cluster.effects(3).iter().any(|effect| matches!(effect, Effect::SetTimer(Timer::Election, _)))
+        };
+        cluster.fire(1, Timer::Election)?;
+        cluster.fire(2, Timer::Election)?;
+        cluster.deliver(1, 3, "RequestVote")?;
+        let why = "n3 has granted its vote, and should set its election timer anew to give n1 time to win";
+        cluster.expect(has_set_its_timer(cluster), why)?;
+        cluster.deliver(2, 3, "RequestVote")?;
+        let why =
+            "n3 has refused n2, and must leave its election timer alone: n2 could keep it from ever standing";
+        cluster.expect(!has_set_its_timer(cluster), why)
+    })?;
     let falls = scenario::<Raft>(LEADER_FALLS).map_err(|error| error.to_string())?;
     trial.seeds(30).try_for_each(|seed| {
         let nodes = [3, 5, 7][(seed % 3) as usize];
