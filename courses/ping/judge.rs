@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use ping::{IsEverybodyThere, Msg, Server, Timeout, Yes};
 use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
 use synod_model_check::{Budget, Scope};
-use synod_teaching_judge::{Trial, Verdict, explore, script};
+use synod_teaching_judge::{Trial, Verdict, counted, explore, script};
 
 pub fn a_ping_gets_a_pong(_: &Trial) -> Verdict {
     script::<RollCall>(2, 2, |cluster| {
@@ -70,7 +70,7 @@ impl Simulated for RollCall {
     }
 
     fn invariants() -> Box<dyn Invariants<Server>> {
-        Box::new(Pinged::default())
+        counted::<Self>(200_000, Pinged::default())
     }
 
     fn properties(_: &u32) -> &'static [&'static str] {
