@@ -2,7 +2,7 @@
 use exactly_once::{Buy, MOST_SESSIONS, Msg, Outcome, Peer, SERVER, Timeout};
 use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
 use synod_model_check::{Budget, Scope};
-use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, script};
 
 type Cluster<'a> = Script<'a, Peer>;
 
@@ -43,6 +43,13 @@ pub fn at_most_once(_: &Trial) -> Verdict {
         cluster.retry(1, 3)?;
         cluster.settle()?;
         has(cluster, 1, 1)
+    })?;
+    script::<Tickets>(2, (), |cluster| {
+        buy(cluster, 1, 1)?;
+        // The crash takes every record that the reply did not wait for.
+        cluster.crash(1, 9)?;
+        cluster.boot(1)?;
+        buy(cluster, 2, 2)
     })
 }
 
@@ -53,7 +60,9 @@ pub fn a_late_request_buys_nothing(_: &Trial) -> Verdict {
         cluster.settle_among(&[1, 2])?;
         buy(cluster, 1, 2)?;
         cluster.deliver(3, 1, "Request")?;
-        cluster.expect(!cluster.on_the_way(1, 3).is_empty(), "n1 should reply, or n3 asks for ever")
+        cluster.expect(!cluster.on_the_way(1, 3).is_empty(), "n1 should reply, or n3 asks for ever")?;
+        // The invariants see to it that the reply does not carry the ticket of the next call.
+        cluster.settle()
     })?;
     script::<Tickets>(2, (), |cluster| {
         cluster.call(1, 2, Buy)?;
@@ -78,6 +87,27 @@ pub fn the_table_stays_small(_: &Trial) -> Verdict {
         cluster.settle()?;
         let is_told = cluster.answer(1) == Some(&Outcome::Forgotten);
         cluster.expect(is_told, "the session of c1 had to go, and c1 should be told `Forgotten`")
+    })?;
+    // The request of c1 is slow, so the session of c2 is dropped before that of c1. The invariants see to it that c2 buys nothing more.
+    script::<Tickets>(3, (), |cluster| {
+        let last = MOST_SESSIONS as u32 + 1;
+        cluster.call(1, 3, Buy)?;
+        buy_unanswered(cluster, 2)?;
+        (3..=last).try_for_each(|client| buy(cluster, client, u64::from(client) - 1))?;
+        cluster.settle()?;
+        cluster.call(last + 1, 2, Buy)?;
+        cluster.settle()?;
+        cluster.retry(2, 3)?;
+        cluster.settle()
+    })?;
+    script::<Tickets>(3, (), |cluster| {
+        buy_unanswered(cluster, 1)?;
+        let last = MOST_SESSIONS as u32;
+        (2..=last).try_for_each(|client| buy(cluster, client, client.into()))?;
+        buy(cluster, last, u64::from(last) + 1)?;
+        let is_kept = cluster.node(1).disk.sessions.len() == MOST_SESSIONS;
+        cluster
+            .expect(is_kept, &format!("c{last} has a session already, so n1 should drop none to make room"))
     })
 }
 
@@ -125,7 +155,7 @@ impl Simulated for Tickets {
     }
 
     fn invariants() -> Box<dyn Invariants<Peer>> {
-        Box::new(Sales::default())
+        counted::<Self>(200_000, Sales::default())
     }
 
     fn properties((): &()) -> &'static [&'static str] {
