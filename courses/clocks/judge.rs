@@ -3,7 +3,7 @@ use std::{cmp::Ordering, collections::BTreeSet, fmt::Display};
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Guarantee, Watch};
 use synod_lab::{Disagreement, Draws, Invariants, Simulated, Tolerance, differing, protocol::*};
-use synod_teaching_judge::{Trial, Verdict, script};
+use synod_teaching_judge::{Trial, Verdict, counted, holds, script};
 use synod_vector_clock::{CausalBuffer, CausalMessage, Dot, LamportClock, ProcessId, VectorClock};
 
 const PROCESSES: usize = 3;
@@ -13,11 +13,10 @@ fn process(place: usize) -> ProcessId {
 }
 
 pub fn lamport_times_follow_causes(trial: &Trial) -> Verdict {
-    trial.cases(300, |nth, draws| {
-        let events = events(nth, draws);
+    for_runs(trial, |events| {
         let mut clocks: Vec<_> = (0..PROCESSES).map(|at| LamportClock::new(process(at))).collect();
         let mut stamps = Vec::new();
-        for event in &events {
+        for event in events {
             let clock = &mut clocks[event.at];
             let stamp =
                 if let Some(sent) = event.receives { clock.receive(stamps[sent]) } else { clock.tick() };
@@ -28,7 +27,7 @@ pub fn lamport_times_follow_causes(trial: &Trial) -> Verdict {
             if let Some(a) = event.past.iter().find(|a| **a != b && times[**a] >= times[b]) {
                 return told(
                     &format!("e{a} happened before e{b}, and should have a lower time"),
-                    &events,
+                    events,
                     &times,
                 );
             }
@@ -38,15 +37,14 @@ pub fn lamport_times_follow_causes(trial: &Trial) -> Verdict {
 }
 
 pub fn vector_clocks_count_the_past(trial: &Trial) -> Verdict {
-    trial.cases(300, |nth, draws| {
-        let events = events(nth, draws);
-        let stamps = vector_stamps(&events)?;
+    for_runs(trial, |events| {
+        let stamps = vector_stamps(events)?;
         for (number, event) in events.iter().enumerate() {
             for at in 0..PROCESSES {
                 let count = event.past.iter().filter(|earlier| events[**earlier].at == at).count() as u64;
                 if stamps[number].get(process(at)) != count {
                     let claim = format!("the clock of e{number} should count {count} for {}", process(at));
-                    return told(&claim, &events, &stamps);
+                    return told(&claim, events, &stamps);
                 }
             }
         }
@@ -55,9 +53,8 @@ pub fn vector_clocks_count_the_past(trial: &Trial) -> Verdict {
 }
 
 pub fn vector_clocks_tell_concurrency(trial: &Trial) -> Verdict {
-    trial.cases(300, |nth, draws| {
-        let events = events(nth, draws);
-        let stamps = vector_stamps(&events)?;
+    for_runs(trial, |events| {
+        let stamps = vector_stamps(events)?;
         for (a, b) in (0..events.len()).flat_map(|a| (0..events.len()).map(move |b| (a, b))) {
             let (expected, fact) = match (events[b].past.contains(&a), events[a].past.contains(&b)) {
                 (true, true) => (Some(Ordering::Equal), "is"),
@@ -70,7 +67,7 @@ pub fn vector_clocks_tell_concurrency(trial: &Trial) -> Verdict {
                 let claim = format!(
                     "e{a} {fact} e{b}, so `compare` should give {expected:?}, and it gives {found:?}"
                 );
-                return told(&claim, &events, &stamps);
+                return told(&claim, events, &stamps);
             }
         }
         Ok(())
@@ -85,18 +82,45 @@ struct Happening {
     past: BTreeSet<usize>,
 }
 
-/// Draws a run. Later cases are longer, so the first one that fails is short.
-fn events(nth: u64, draws: &mut Draws) -> Vec<Happening> {
-    let mut events: Vec<Happening> = Vec::new();
-    for number in 0..2 + nth as usize / 20 {
-        let at = draws.below(PROCESSES as u64) as usize;
-        let elsewhere: Vec<usize> = (0..number).filter(|earlier| events[*earlier].at != at).collect();
-        let receives = draws.pick(&elsewhere).copied().filter(|_| draws.chance(0.6));
-        let causes = events.iter().rposition(|event| event.at == at).into_iter().chain(receives);
-        let past = causes.flat_map(|cause| events[cause].past.clone()).chain([number]).collect();
-        events.push(Happening { at, receives, past });
+/// A run in which messages come from ahead, from behind, and by way of a third process. Each event is its process, and the event whose
+/// message it receives.
+const EXAMPLE: [(usize, Option<usize>); 11] = [
+    (0, None),
+    (0, None),
+    (1, None),
+    (0, None),
+    (1, Some(3)),
+    (2, None),
+    (1, Some(0)),
+    (2, Some(6)),
+    (0, None),
+    (0, Some(7)),
+    (1, Some(5)),
+];
+
+/// Judges each beginning of the example, and then 300 drawn runs. Runs grow, so the first one that fails is short.
+fn for_runs(trial: &Trial, judge: impl Fn(&[Happening]) -> Result<(), String>) -> Verdict {
+    let mut events = Vec::new();
+    for (at, receives) in EXAMPLE {
+        add(&mut events, at, receives);
+        holds(|| judge(&events))?;
     }
-    events
+    trial.cases(300, |nth, draws| {
+        let mut events: Vec<Happening> = Vec::new();
+        for number in 0..2 + nth as usize / 20 {
+            let at = draws.below(PROCESSES as u64) as usize;
+            let elsewhere: Vec<usize> = (0..number).filter(|earlier| events[*earlier].at != at).collect();
+            let receives = draws.pick(&elsewhere).copied().filter(|_| draws.chance(0.6));
+            add(&mut events, at, receives);
+        }
+        judge(&events)
+    })
+}
+
+fn add(events: &mut Vec<Happening>, at: usize, receives: Option<usize>) {
+    let causes = events.iter().rposition(|event| event.at == at).into_iter().chain(receives);
+    let past = causes.flat_map(|cause| events[cause].past.clone()).chain([events.len()]).collect();
+    events.push(Happening { at, receives, past });
 }
 
 fn vector_stamps(events: &[Happening]) -> Result<Vec<VectorClock>, String> {
@@ -122,6 +146,8 @@ fn told(claim: &str, events: &[Happening], stamps: &[impl Display]) -> Result<()
 }
 
 pub fn one_sender_keeps_its_order(trial: &Trial) -> Verdict {
+    let overtaken = [Arrive(1, 2), Arrive(1, 2), Arrive(1, 1), Arrive(1, 0), Arrive(1, 0), Arrive(1, 2)];
+    holds(|| Group::scripted(&[&[Post(0); 3][..], &overtaken].concat()))?;
     trial.cases(300, |nth, draws| Group::run(1, 2 + nth / 15, draws))
 }
 
@@ -140,6 +166,11 @@ pub fn an_answer_waits_for_its_question(_: &Trial) -> Verdict {
 }
 
 pub fn causes_are_delivered_first(trial: &Trial) -> Verdict {
+    // p3 gets an answer and a later message before the first one. Its own next message then has causes from all three.
+    let to_p3 = [Post(0), Arrive(1, 0), Post(1), Post(2), Arrive(2, 1), Post(0), Arrive(2, 3), Arrive(2, 0)];
+    let from_p3 =
+        [Post(2), Arrive(0, 4), Arrive(0, 2), Arrive(0, 1), Arrive(1, 3), Arrive(1, 4), Arrive(1, 2)];
+    holds(|| Group::scripted(&[&to_p3[..], &from_p3].concat()))?;
     trial.cases(1000, |nth, draws| Group::run(PROCESSES, 4 + nth / 45, draws))
 }
 
@@ -163,7 +194,28 @@ struct Sent {
     causes: BTreeSet<usize>,
 }
 
+/// A step of a scripted [`Group`]. Processes and messages are numbered from 0.
+#[derive(Clone, Copy)]
+enum Move {
+    Post(usize),
+    /// At this process, this message arrives.
+    Arrive(usize, usize),
+}
+use Move::{Arrive, Post};
+
 impl Group {
+    fn scripted(moves: &[Move]) -> Result<(), String> {
+        let (mut group, mut buffers) = (Group::default(), vec![CausalBuffer::new(100); PROCESSES]);
+        for step in moves {
+            let done = match *step {
+                Post(at) => group.send(at, &mut buffers[at]),
+                Arrive(at, number) => group.arrive(at, number, &mut buffers[at]),
+            };
+            done.map_err(|claim| format!("{claim}\n{}", group.story))?;
+        }
+        Ok(())
+    }
+
     /// In each step, one of the first `senders` processes broadcasts, or any message of another process arrives somewhere.
     fn run(senders: usize, steps: u64, draws: &mut Draws) -> Result<(), String> {
         let (mut group, mut buffers) = (Group::default(), vec![CausalBuffer::new(100); PROCESSES]);
@@ -249,7 +301,7 @@ impl Simulated for Broadcast {
     }
 
     fn invariants() -> Box<dyn Invariants<Server>> {
-        Box::new(Watch::<u64>::default())
+        counted::<Self>(200_000, Watch::<u64>::default())
     }
 
     fn properties(config: &Config) -> &'static [&'static str] {
