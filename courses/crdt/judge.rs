@@ -13,14 +13,45 @@ pub fn a_counter_counts_alone(_: &Trial) -> Verdict {
 }
 
 pub fn counters_converge(trial: &Trial) -> Verdict {
+    holds(|| {
+        let mut run = Run::<Counter>::default();
+        run.update(1, 3)?;
+        run.update(2, 4)?;
+        run.update(1, -2)?;
+        run.join(2, 3)?;
+        run.update(1, 5)?;
+        run.join(2, 5)?;
+        // An old state arrives late.
+        run.join(2, 1)?;
+        run.keeps_all_laws()
+    })?;
     trial.cases(500, |nth, draws| Run::<Counter>::drawn(2 + nth / 30, draws)?.keeps_the_laws(draws))
 }
 
 pub fn a_later_write_wins(trial: &Trial) -> Verdict {
+    // Neither the number of a replica nor the order of the letters may decide.
+    for (first, second, letters) in [(2, 1, ['x', 'm', 'c']), (1, 2, ['c', 'm', 'x'])] {
+        holds(|| {
+            let mut run = Run::<Register>::default();
+            run.update(first, letters[0])?;
+            run.update(first, letters[1])?;
+            run.join(second, 2)?;
+            run.join(second, 1)?;
+            run.update(second, letters[2])?;
+            run.join(first, 5)?;
+            run.join(second, 2)
+        })?;
+    }
     trial.cases(500, |nth, draws| Run::<Register>::drawn(2 + nth / 30, draws).map(drop))
 }
 
 pub fn registers_converge(trial: &Trial) -> Verdict {
+    holds(|| {
+        let mut run = Run::<Register>::default();
+        let writes = [(1, 'b'), (2, 'a'), (3, 'c'), (1, 'd')];
+        writes.into_iter().try_for_each(|(replica, letter)| run.update(replica, letter))?;
+        run.keeps_all_laws()
+    })?;
     trial.cases(500, |nth, draws| Run::<Register>::drawn(2 + nth / 30, draws)?.keeps_the_laws(draws))
 }
 
@@ -46,21 +77,43 @@ pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
 }
 
 pub fn sets_converge(trial: &Trial) -> Verdict {
+    holds(|| {
+        let mut run = Run::<Set>::default();
+        run.update(1, Change::Add('a'))?;
+        run.update(1, Change::Add('b'))?;
+        run.join(2, 2)?;
+        run.update(2, Change::Remove('b'))?;
+        // Old states arrive late, and the second one must not bring b back.
+        run.join(2, 1)?;
+        run.join(2, 2)?;
+        run.update(3, Change::Add('b'))?;
+        run.join(2, 7)?;
+        run.join(1, 8)?;
+        run.keeps_all_laws()
+    })?;
     trial.cases(1000, |nth, draws| Run::<Set>::drawn(2 + nth / 50, draws)?.keeps_the_laws(draws))
 }
 
 pub fn a_set_stays_small(trial: &Trial) -> Verdict {
-    trial.cases(500, |nth, draws| {
-        let run = Run::<Set>::drawn(2 + nth / 30, draws)?;
-        for (step, Moment { state, .. }) in (1..).zip(&run.moments) {
-            let needed: BTreeSet<_> = state.added.iter().map(|(dot, letter)| (dot.replica, letter)).collect();
-            if state.added.len() > needed.len() {
-                return run
-                    .fails(&format!("after step {step}, a letter has two dots of one replica: {state:?}"));
-            }
+    holds(|| {
+        let mut run = Run::<Set>::default();
+        run.update(1, Change::Add('a'))?;
+        run.join(2, 1)?;
+        run.update(1, Change::Add('a'))?;
+        run.join(2, 3)?;
+        stays_small(&run)
+    })?;
+    trial.cases(500, |nth, draws| stays_small(&Run::<Set>::drawn(2 + nth / 30, draws)?))
+}
+
+fn stays_small(run: &Run<Set>) -> Done {
+    for (step, Moment { state, .. }) in (1..).zip(&run.moments) {
+        let needed: BTreeSet<_> = state.added.iter().map(|(dot, letter)| (dot.replica, letter)).collect();
+        if state.added.len() > needed.len() {
+            return run.fails(&format!("after step {step}, a letter has two dots of one replica: {state:?}"));
         }
-        Ok(())
-    })
+    }
+    Ok(())
 }
 
 /// A data type that the judge can change, merge and read.
@@ -153,13 +206,26 @@ impl<T: Replicated> Run<T> {
 
     /// Tries the laws on some states of this run.
     fn keeps_the_laws(&self, draws: &mut Draws) -> Done {
+        self.laws_hold_for(
+            (0..8).map(|_| [(); 3].map(|()| 1 + draws.below(self.moments.len() as u64) as usize)),
+        )
+    }
+
+    /// Tries the laws on each three states of this run.
+    fn keeps_all_laws(&self) -> Done {
+        let steps = self.moments.len();
+        self.laws_hold_for(
+            (0..steps.pow(3)).map(|nth| [nth / steps / steps, nth / steps, nth].map(|it| 1 + it % steps)),
+        )
+    }
+
+    fn laws_hold_for(&self, steps: impl Iterator<Item = [usize; 3]>) -> Done {
         let join = |one: &T, other: &T| {
             let mut joined = one.clone();
             joined.merge(other);
             joined
         };
-        for _ in 0..8 {
-            let [i, j, k] = [(); 3].map(|()| 1 + draws.below(self.moments.len() as u64) as usize);
+        for [i, j, k] in steps {
             let [a, b, c] = [i, j, k].map(|step| &self.moments[step - 1].state);
             let laws = [
                 (format!("s{i} ⊔ s{i} should equal s{i}"), join(a, a), a.clone()),
