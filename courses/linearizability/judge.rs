@@ -7,33 +7,46 @@ use synod_linearizability as library;
 use synod_teaching_judge::{Done, Trial, Verdict, holds};
 
 pub fn real_time_limits_the_order(trial: &Trial) -> Verdict {
+    for_examples(|history| {
+        let order: Vec<usize> = (0..history.len()).collect();
+        (0..=order.len()).try_for_each(|done| next_calls_are_found(history, &order[..done]))
+    })?;
     trial.cases(300, |nth, draws| {
         let (history, order) = recorded(1 + nth / 40, 0.2, draws);
-        let done = &order[..draws.below(order.len() as u64 + 1) as usize];
-        let placed: Vec<bool> = (0..history.len()).map(|call| done.contains(&call)).collect();
-        // If every call writes the same, then times alone decide whether an order explains the history.
-        let written = |(time, _)| (time, Output::Written);
-        let writes = |call: &Call| Call { op: Op::Write(1), returned: call.returned.map(written), ..*call };
-        let writes = translated(&history.iter().map(writes).collect::<Vec<_>>())?;
-        let mut missing: Vec<usize> = (0..history.len()).filter(|call| !placed[*call]).collect();
-        missing.sort_by_key(|call| history[*call].called);
-        let can_follow = |next: &usize| {
-            let rest = missing.iter().filter(|call| *call != next);
-            library::verify(&writes, &done.iter().chain([next]).chain(rest).copied().collect::<Vec<_>>())
-                .is_ok()
-        };
-        let expected: Vec<usize> =
-            (0..history.len()).filter(|call| !placed[*call]).filter(can_follow).collect();
-        let mut found = can_be_next(&history, &placed);
-        found.sort_unstable();
-        let claim = format!(
-            "after the calls {done:?}, those that can be next are {expected:?}, and you say {found:?}"
-        );
-        expect(found == expected, &claim, &history)
+        next_calls_are_found(&history, &order[..draws.below(order.len() as u64 + 1) as usize])
     })
 }
 
+fn next_calls_are_found(history: &[Call], done: &[usize]) -> Done {
+    let placed: Vec<bool> = (0..history.len()).map(|call| done.contains(&call)).collect();
+    // If every call writes the same, then times alone decide whether an order explains the history.
+    let written = |(time, _)| (time, Output::Written);
+    let writes = |call: &Call| Call { op: Op::Write(1), returned: call.returned.map(written), ..*call };
+    let writes = translated(&history.iter().map(writes).collect::<Vec<_>>())?;
+    let mut missing: Vec<usize> = (0..history.len()).filter(|call| !placed[*call]).collect();
+    missing.sort_by_key(|call| history[*call].called);
+    let can_follow = |next: &usize| {
+        let rest = missing.iter().filter(|call| *call != next);
+        library::verify(&writes, &done.iter().chain([next]).chain(rest).copied().collect::<Vec<_>>()).is_ok()
+    };
+    let expected: Vec<usize> = (0..history.len()).filter(|call| !placed[*call]).filter(can_follow).collect();
+    let mut found = can_be_next(history, &placed);
+    found.sort_unstable();
+    let claim =
+        format!("after the calls {done:?}, those that can be next are {expected:?}, and you say {found:?}");
+    expect(found == expected, &claim, history)
+}
+
 pub fn an_order_is_verified(trial: &Trial) -> Verdict {
+    // Every list of up to three calls is tried as an order.
+    for_examples(|history| {
+        let calls = history.len();
+        (0..=3).try_for_each(|length| {
+            let order =
+                |nth: usize| (0..length).map(|place| nth / calls.pow(place) % calls).collect::<Vec<_>>();
+            (0..calls.pow(length)).try_for_each(|nth| is_verified(history, &order(nth)))
+        })
+    })?;
     trial.cases(1000, |nth, draws| {
         let (history, mut order) = recorded(1 + nth / 130, 0.2, draws);
         let [one, other] = [(); 2].map(|()| draws.below(order.len() as u64) as usize);
@@ -44,18 +57,25 @@ pub fn an_order_is_verified(trial: &Trial) -> Verdict {
             2 | 3 => order.swap(one, other),
             _ => {}
         }
-        let expected = library::verify(&translated(&history)?, &order).is_ok();
-        let does = if expected { "explains" } else { "does not explain" };
-        let claim = format!("the order {order:?} {does} this history, and you say {}", !expected);
-        expect(explains(&history, &order, &mut Model::fresh()) == expected, &claim, &history)
+        is_verified(&history, &order)
     })
 }
 
+fn is_verified(history: &[Call], order: &[usize]) -> Done {
+    let expected = library::verify(&translated(history)?, order).is_ok();
+    let does = if expected { "explains" } else { "does not explain" };
+    let claim = format!("the order {order:?} {does} this history, and you say {}", !expected);
+    expect(explains(history, order, &mut Model::fresh()) == expected, &claim, history)
+}
+
 pub fn an_order_is_found(trial: &Trial) -> Verdict {
+    let is_complete = |history: &[Call]| history.iter().all(|call| call.returned.is_some());
+    for_examples(|history| if is_complete(history) { is_decided(history) } else { Ok(()) })?;
     trial.cases(1000, |nth, draws| is_decided(&doubtful(1 + nth / 125, 0.0, draws)))
 }
 
 pub fn a_call_may_lack_its_answer(trial: &Trial) -> Verdict {
+    for_examples(is_decided)?;
     trial.cases(1000, |nth, draws| is_decided(&doubtful(1 + nth / 125, 0.3, draws)))
 }
 
@@ -73,6 +93,10 @@ pub fn the_search_does_not_repeat_itself(trial: &Trial) -> Verdict {
 
 /// Herlihy and Wing, §3.1
 pub fn each_register_is_checked_by_itself(trial: &Trial) -> Verdict {
+    // Only y is read too late. The calls on x and z would be wrong if they were on one register.
+    let on = |key, call| Call { key, ..call };
+    let history = [write(1, 1, 2), on('z', read(0, 3, 4)), on('y', write(2, 5, 6)), on('y', read(0, 7, 8))];
+    holds(|| keys_are_found(&history, &['y'].into()))?;
     trial.cases(300, |nth, draws| {
         let (mut history, mut expected) = (Vec::new(), BTreeSet::new());
         for (offset, key) in (0..).zip(['x', 'y', 'z']) {
@@ -88,13 +112,39 @@ pub fn each_register_is_checked_by_itself(trial: &Trial) -> Verdict {
             }));
         }
         draws.shuffle(&mut history);
-        let found = broken_keys(&history, &mut Model::fresh());
-        expect(
-            found == expected,
-            &format!("the broken keys are {expected:?}, and you say {found:?}"),
-            &history,
-        )
+        keys_are_found(&history, &expected)
     })
+}
+
+fn keys_are_found(history: &[Call], expected: &BTreeSet<char>) -> Done {
+    let found = broken_keys(history, &mut Model::fresh());
+    expect(found == *expected, &format!("the broken keys are {expected:?}, and you say {found:?}"), history)
+}
+
+fn write(value: u64, called: u64, returned: u64) -> Call {
+    Call { key: 'x', op: Op::Write(value), called, returned: Some((returned, Output::Written)) }
+}
+
+fn read(value: u64, called: u64, returned: u64) -> Call {
+    Call { key: 'x', op: Op::Read, called, returned: Some((returned, Output::Value(value))) }
+}
+
+/// Judges small histories that are the same with every secret. Each lists its calls in the order in which they began.
+fn for_examples(judge: impl Fn(&[Call]) -> Done) -> Verdict {
+    let unanswered = |call| Call { returned: None, ..call };
+    let examples: [&[Call]; 10] = [
+        &[write(1, 1, 2), read(1, 3, 4)],
+        &[write(1, 1, 2), read(0, 3, 4)],
+        &[write(1, 1, 4), read(0, 2, 3)],
+        &[write(1, 1, 4), write(2, 2, 3), read(1, 5, 6)],
+        &[write(1, 1, 4), write(2, 2, 3), read(2, 5, 6)],
+        &[write(1, 1, 6), read(1, 2, 3), read(0, 4, 5)],
+        &[unanswered(write(1, 1, 0))],
+        &[unanswered(write(1, 1, 0)), read(0, 2, 3), read(1, 4, 5)],
+        &[unanswered(write(1, 1, 0)), read(0, 2, 3)],
+        &[read(1, 1, 2), unanswered(write(1, 3, 0))],
+    ];
+    examples.into_iter().try_for_each(|history| holds(|| judge(history)))
 }
 
 /// Holds `linearize` to the verdict of the library. Any order is accepted that explains the history.
