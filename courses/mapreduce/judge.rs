@@ -5,7 +5,7 @@ use synod_mapreduce::{
     Config, Ledger, MapReduceEvent, Message, Phase, Response, Timer, Watch, sequential,
     text::{Program, TextJob},
 };
-use synod_teaching_judge::{Done, Script, Trial, Verdict, holds, library::*, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, holds, library::*, script};
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
@@ -18,31 +18,39 @@ const WORDS: [&str; 8] = ["red", "green", "blue", "black", "white", "grey", "pin
 
 /// §4.1, §4.3
 pub fn words_are_counted(trial: &Trial) -> Verdict {
+    for program in [Program::WordCount, Program::InvertedIndex] {
+        let splits = vec![vec!["red red green".into(), "red".into()], vec!["blue red".into()]];
+        holds(|| gives_its_output(&TextJob { program, splits, partitions: 2 }))?;
+    }
     trial.cases(200, |nth, draws| {
         let size = 1 + nth / 20;
         let line = |draws: &mut Draws| {
-            let words: Vec<_> = (0..1 + draws.below(size)).map(|_| WORDS[draws.below(size.min(8)) as usize]).collect();
+            let words: Vec<_> =
+                (0..1 + draws.below(size)).map(|_| WORDS[draws.below(size.min(8)) as usize]).collect();
             words.join(" ")
         };
         let split = |draws: &mut Draws| (0..1 + draws.below(2)).map(|_| line(draws)).collect();
         let splits = (0..1 + draws.below(3)).map(|_| split(draws)).collect();
         let program = if nth % 2 == 0 { Program::WordCount } else { Program::InvertedIndex };
-        let job = TextJob { program, splits, partitions: 1 + draws.below(3) as u32 };
-        let (mut output, expected) = (sequential(&job).outputs.concat(), expected(&job));
-        output.sort();
-        if output == expected {
-            return Ok(());
-        }
-        Err(format!(
-            "{program:?} with {} reduce tasks, on the splits {:?}\n  should give {expected:?}\n  and gives   {output:?}",
-            job.partitions, job.splits
-        ))
+        gives_its_output(&TextJob { program, splits, partitions: 1 + draws.below(3) as u32 })
     })?;
     holds(|| {
         let job = TextJob { program: Program::WordCount, splits: vec![vec![WORDS.join(" ")]], partitions: 3 };
         let busy = sequential(&job).outputs.iter().filter(|output| !output.is_empty()).count();
         if busy > 1 { Ok(()) } else { Err("one of three reduce tasks gets all eight words".into()) }
     })
+}
+
+fn gives_its_output(job: &TextJob) -> Done {
+    let (mut output, expected) = (sequential(job).outputs.concat(), expected(job));
+    output.sort();
+    if output == expected {
+        return Ok(());
+    }
+    Err(format!(
+        "{:?} with {} reduce tasks, on the splits {:?}\n  should give {expected:?}\n  and gives   {output:?}",
+        job.program, job.partitions, job.splits
+    ))
 }
 
 /// The output of a job, worked out without tasks.
@@ -111,6 +119,22 @@ pub fn a_dead_worker_is_replaced(_: &Trial) -> Verdict {
             is_answered(cluster)
         })?;
     }
+    begun(3, job(3, 1), None, |cluster| {
+        let ledger = |cluster: &Cluster<'_>| cluster.node(1).coordinator().map(|it| it.ledger().clone());
+        work(cluster, 3)?;
+        let before = ledger(cluster).ok_or("n1 is the coordinator")?;
+        dies(cluster, 2)?;
+        let after = ledger(cluster).ok_or("n1 is the coordinator")?;
+        let of_n4 = before.in_progress().find(|(_, it)| it.worker.node == NodeId(4));
+        let (attempt, assignment) = of_n4.ok_or("n4 should have a map task")?;
+        cluster.expect(
+            after.assignment(attempt).is_some(),
+            "only n2 is dead, so the attempt of n4 should go on",
+        )?;
+        let open = after.job(assignment.task.job).map(|job| job.open(Phase::Map).count());
+        cluster
+            .expect(open == Some(2), "n3 is alive and has its regions, so its map task should stay committed")
+    })?;
     begun(2, job(1, 2), None, |cluster| {
         let mapper = only_mapper(cluster)?;
         let other = if mapper == 2 { 3 } else { 2 };
@@ -155,7 +179,47 @@ pub fn a_slow_task_gets_a_backup(_: &Trial) -> Verdict {
             busy(cluster, Phase::Reduce).len() == 1,
             "the backup is done, so the reduce task should begin",
         )
+    })?;
+    // Neither another task in progress nor the phase may keep a slow task from its backup.
+    begun(3, job(2, 1), Some(2), |cluster| {
+        let slow = *busy(cluster, Phase::Map).first().ok_or("a worker should have a map task")?;
+        heartbeats(cluster, slow, 2)?;
+        let claim = format!("n{slow} is slow and a worker is free, so its task should get a backup");
+        cluster.expect(busy(cluster, Phase::Map).len() == 3, &claim)
+    })?;
+    begun(2, job(1, 1), Some(2), |cluster| {
+        let mapper = only_mapper(cluster)?;
+        work(cluster, mapper)?;
+        let slow = *busy(cluster, Phase::Reduce).first().ok_or("a worker should have the reduce task")?;
+        heartbeats(cluster, slow, 2)?;
+        let claim =
+            format!("n{slow} is slow and all regions are there, so the reduce task should get a backup");
+        cluster.expect(busy(cluster, Phase::Reduce).len() == 2, &claim)
+    })?;
+    // A region is lost while the reduce task runs. The last worker is free, and must not get a backup that cannot begin.
+    begun(4, job(1, 1), Some(2), |cluster| {
+        let mapper = only_mapper(cluster)?;
+        work(cluster, mapper)?;
+        let [first] = busy(cluster, Phase::Reduce)[..] else {
+            return Err("exactly one worker should have the reduce task".into());
+        };
+        if first == mapper {
+            // The worker with the region must not be the one that reduces, so the backup takes over.
+            heartbeats(cluster, mapper, 2)?;
+        }
+        dies(cluster, mapper)?;
+        // Another part judges whether the map task runs again.
+        let ([_], &[reducer]) = (&busy(cluster, Phase::Map)[..], &busy(cluster, Phase::Reduce)[..]) else {
+            return Ok(());
+        };
+        heartbeats(cluster, reducer, 2)?;
+        let claim = "the map task has to run again, so a backup of the reduce task could not begin now";
+        cluster.expect(busy(cluster, Phase::Reduce).len() <= 1, claim)
     })
+}
+
+fn heartbeats(cluster: &mut Cluster<'_>, worker: u32, count: u32) -> Done {
+    (0..count).try_for_each(|_| cluster.fire(worker, Timer::Heartbeat).and_then(|()| cluster.settle()))
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
@@ -239,7 +303,7 @@ impl Simulated for MapReduce {
     }
 
     fn invariants() -> Box<dyn Invariants<MapReduceNode>> {
-        Box::new(Watch::<TextJob>::default())
+        counted::<Self>(200_000, Watch::<TextJob>::default())
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {
