@@ -1,11 +1,11 @@
 //! The parts of the lab `chain-replication`. In the scripts, the chain is n1, n2, n3, and n4 is the master.
 use std::collections::BTreeSet;
 
-use synod_chain_replication::{ChainEvent, ChainMessage, Config, Entry, Index, RoleName, Timer, Watch};
+use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Entry, Index, RoleName, Timer, Watch};
 use synod_kv::{Command, Store, Value};
 use synod_lab::{Draws, Invariants, Promise, Simulated, Tolerance, film, key_value, protocol::*};
 use synod_model_check::{Budget, Opening, Scope};
-use synod_teaching_judge::{Done, Script, Trial, Verdict, explore, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, script};
 
 type ChainNode = synod_chain_replication::Chain<Store>;
 type Cluster<'a> = Script<'a, ChainNode>;
@@ -42,6 +42,15 @@ pub fn acknowledgements_come_back(_: &Trial) -> Verdict {
         cluster.deliver_newest(3, 2, "Ack")?;
         cluster.settle_among(&SERVERS)?;
         have_finished(cluster, &SERVERS, 2)
+    })?;
+    of_three(|cluster| {
+        under_way(cluster, 2)?;
+        cluster.call(2, 1, put(2))?;
+        cluster.deliver(1, 2, "Update")?;
+        cluster.deliver(3, 2, "Ack")?;
+        let claim =
+            "the tail has the first update, so n2 should drop it from Sent without waiting for the second";
+        cluster.expect(cluster.node(2).acked() == Index(1), claim)
     })
 }
 
@@ -52,8 +61,29 @@ pub fn losses_are_made_up_for(_: &Trial) -> Verdict {
             let (from, to, kind) = WAY[lost];
             cluster.lose(from, to, kind)?;
             cluster.forget_messages();
-            time_out(cluster)?;
+            time_out(cluster, &SERVERS)?;
             have_finished(cluster, &SERVERS, 1)
+        })
+    })?;
+    // n1 hears that n2 has the update, and then misses that the tail has it too.
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.deliver_a_copy(1, 2, "Update")?;
+        cluster.deliver(1, 2, "Update")?;
+        cluster.settle_among(&[1, 2])?;
+        cluster.settle_among(&[2, 3])?;
+        cluster.forget_messages();
+        time_out(cluster, &SERVERS)?;
+        have_finished(cluster, &SERVERS, 1)
+    })?;
+    // The crash takes every record that the update did not wait for.
+    [1, 2].into_iter().try_for_each(|server| {
+        of_three(|cluster| {
+            under_way(cluster, server as usize)?;
+            cluster.crash(server, 9)?;
+            cluster.boot(server)?;
+            let claim = format!("n{server} has passed the update on, and must still have it after a crash");
+            cluster.expect(cluster.node(server).last() == Index(1), &claim)
         })
     })
 }
@@ -67,7 +97,7 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
         cluster.deliver_a_copy(1, 2, "Update")?;
         cluster.settle_among(&SERVERS)?;
         // A solution may drop an update that comes too early, and get it again.
-        time_out(cluster)?;
+        time_out(cluster, &SERVERS)?;
         have_finished(cluster, &SERVERS, 2)
     })?;
     of_three(|cluster| {
@@ -75,7 +105,34 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
         cluster.deliver(1, 2, "Update")?;
         cluster.call(2, 1, put(2))?;
         cluster.forget_messages();
-        time_out(cluster)?;
+        cluster.fire(1, Timer::Resend)?;
+        let end = |message: &ChainMessage<Store>| match &message.body {
+            Body::Update { first, entries } if first.0 <= 2 => Some(first.0 + entries.len() as u64),
+            _ => None,
+        };
+        if cluster.on_the_way(1, 2).iter().find_map(end) == Some(3) {
+            cluster.deliver(1, 2, "Update")?;
+            let claim = "the message ends with update 2, which fits: n2 should add it, whatever comes before it there";
+            cluster.expect(cluster.node(2).last() == Index(2), claim)?;
+        }
+        time_out(cluster, &SERVERS)?;
+        have_finished(cluster, &SERVERS, 2)
+    })?;
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.call(2, 1, put(2))?;
+        cluster.forget_messages();
+        cluster.fire(1, Timer::Resend)?;
+        let has_both =
+            |it: &ChainMessage<Store>| matches!(&it.body, Body::Update { entries, .. } if entries.len() == 2);
+        if cluster.on_the_way(1, 2).iter().any(has_both) {
+            cluster.deliver(1, 2, "Update")?;
+            cluster.expect(
+                cluster.node(2).last() == Index(2),
+                "both updates of the message fit, so n2 should add both",
+            )?;
+        }
+        time_out(cluster, &SERVERS)?;
         have_finished(cluster, &SERVERS, 2)
     })
 }
@@ -84,20 +141,34 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
 pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
     for (failed, steps) in [(1, 1), (2, 1), (3, 1), (2, 3)] {
         of_three(|cluster| {
-            let others: Vec<u32> = SERVERS.into_iter().filter(|server| *server != failed).collect();
             under_way(cluster, steps)?;
-            cluster.crash(failed, 0)?;
-            // Between two looks, the master gets heartbeats of the others only, and takes the silent server for dead.
-            cluster.fire(MASTER, Timer::Detect)?;
-            others.iter().try_for_each(|server| cluster.deliver(*server, MASTER, "Heartbeat"))?;
-            cluster.forget_messages();
-            cluster.fire(MASTER, Timer::Detect)?;
-            others.iter().try_for_each(|server| cluster.deliver(MASTER, *server, "Configured"))?;
+            let others = fail(cluster, failed)?;
             cluster.settle_among(&others)?;
             have_finished(cluster, &others, 1)
         })?;
     }
-    Ok(())
+    // The messages of the repair are lost, so n1 has not heard how far its new successor is when it times out.
+    of_three(|cluster| {
+        under_way(cluster, WAY.len())?;
+        cluster.call(2, 1, put(2))?;
+        let others = fail(cluster, 2)?;
+        cluster.forget_messages();
+        time_out(cluster, &others)?;
+        have_finished(cluster, &others, 2)
+    })
+}
+
+/// A server fails, and the others hear of the new chain. Returns them.
+fn fail(cluster: &mut Cluster<'_>, failed: u32) -> Done<Vec<u32>> {
+    let others: Vec<u32> = SERVERS.into_iter().filter(|server| *server != failed).collect();
+    cluster.crash(failed, 0)?;
+    // Between two looks, the master gets heartbeats of the others only, and takes the silent server for dead.
+    cluster.fire(MASTER, Timer::Detect)?;
+    others.iter().try_for_each(|server| cluster.deliver(*server, MASTER, "Heartbeat"))?;
+    cluster.forget_messages();
+    cluster.fire(MASTER, Timer::Detect)?;
+    others.iter().try_for_each(|server| cluster.deliver(MASTER, *server, "Configured"))?;
+    Ok(others)
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
@@ -132,11 +203,11 @@ fn under_way(cluster: &mut Cluster<'_>, steps: usize) -> Done {
 }
 
 /// Each server that waits for an acknowledgement times out twice. A server that has heard of progress lets the first timeout pass.
-fn time_out(cluster: &mut Cluster<'_>) -> Done {
-    for server in [1, 2, 1, 2] {
+fn time_out(cluster: &mut Cluster<'_>, servers: &[u32]) -> Done {
+    for server in servers[..servers.len() - 1].repeat(2) {
         if cluster.node(server).sent().len() > 0 {
             cluster.fire(server, Timer::Resend)?;
-            cluster.settle_among(&SERVERS)?;
+            cluster.settle_among(servers)?;
         }
     }
     Ok(())
@@ -189,7 +260,7 @@ impl Simulated for Chain {
     }
 
     fn invariants() -> Box<dyn Invariants<ChainNode>> {
-        Box::new(Watch::<Store>::default())
+        counted::<Self>(200_000, Watch::<Store>::default())
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {
