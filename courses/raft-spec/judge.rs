@@ -8,7 +8,7 @@ use std::{
 };
 
 use synod_raft::{Timer, invariants, invariants::Checked};
-use synod_teaching_judge::{Done, Trial, Verdict, library::*, plant, script};
+use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, plant, script};
 
 // `borrows` in lab.toml brings these files.
 #[rustfmt::skip]
@@ -18,6 +18,8 @@ mod rows;
 #[rustfmt::skip]
 pub mod cluster;
 use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};
+
+mod examples;
 
 struct Spec;
 impl Lab for Spec {
@@ -31,14 +33,18 @@ impl Lab for Spec {
 type Raft = cluster::Raft<Spec>;
 
 pub fn election_safety(trial: &Trial) -> Verdict {
-    judge(trial, Property::OfTwo(invariants::election_safety), "minority-quorum", |cluster| {
+    let property = Property::OfTwo(invariants::election_safety);
+    judges_examples(property, examples::ELECTION_SAFETY)?;
+    judge(trial, property, "minority-quorum", |cluster| {
         cluster.fire(1, Timer::Election)?;
         cluster.fire(2, Timer::Election)
     })
 }
 
 pub fn leader_append_only(trial: &Trial) -> Verdict {
-    judge(trial, Property::OfAStep(invariants::leader_append_only), "leader-cuts-its-log", |cluster| {
+    let property = Property::OfAStep(invariants::leader_append_only);
+    judges_examples(property, examples::LEADER_APPEND_ONLY)?;
+    judge(trial, property, "leader-cuts-its-log", |cluster| {
         elect(cluster, 1, &[2])?;
         cluster.restart(1)?;
         elect(cluster, 1, &[2])?;
@@ -48,7 +54,9 @@ pub fn leader_append_only(trial: &Trial) -> Verdict {
 }
 
 pub fn log_matching(trial: &Trial) -> Verdict {
-    judge(trial, Property::OfTwo(invariants::log_matching), "previous-term-not-compared", |cluster| {
+    let property = Property::OfTwo(invariants::log_matching);
+    judges_examples(property, examples::LOG_MATCHING)?;
+    judge(trial, property, "previous-term-not-compared", |cluster| {
         elect(cluster, 1, &[3])?;
         elect(cluster, 2, &[3])?;
         cluster.restart(2)?;
@@ -58,11 +66,15 @@ pub fn log_matching(trial: &Trial) -> Verdict {
 }
 
 pub fn leader_completeness(trial: &Trial) -> Verdict {
-    judge(trial, Property::OfTwo(invariants::leader_completeness), "log-not-compared", elect_an_empty_log)
+    let property = Property::OfTwo(invariants::leader_completeness);
+    judges_examples(property, examples::LEADER_COMPLETENESS)?;
+    judge(trial, property, "log-not-compared", elect_an_empty_log)
 }
 
 pub fn state_machine_safety(trial: &Trial) -> Verdict {
-    judge(trial, Property::OfTwo(invariants::state_machine_safety), "log-not-compared", |cluster| {
+    let property = Property::OfTwo(invariants::state_machine_safety);
+    judges_examples(property, examples::STATE_MACHINE_SAFETY)?;
+    judge(trial, property, "log-not-compared", |cluster| {
         elect_an_empty_log(cluster)?;
         cluster.settle_among(&[2, 3])
     })
@@ -76,13 +88,34 @@ fn elect_an_empty_log(cluster: &mut Cluster<'_>) -> Done {
     if cluster.node(3).is_leader() { Ok(()) } else { campaign(cluster, 3, &[2]) }
 }
 
-/// This run looks wrong and is not. It has two leaders at once, one that lacks committed entries, logs that differ, and a log that is cut.
+/// This run looks wrong and is not. It has two leaders at once, one that lacks committed entries, logs and states that differ, and a log that is cut.
 fn depose_a_leader(cluster: &mut Cluster<'_>) -> Done {
     elect(cluster, 1, &[3])?;
     cluster.call(1, 1, put(1))?;
     elect(cluster, 2, &[3])?;
+    cluster.call(2, 2, put(2))?;
     cluster.settle_among(&[2, 3])?;
     cluster.settle_among(&[1, 2])
+}
+
+fn judges_examples(property: Property, examples: &[examples::Example]) -> Verdict {
+    examples.iter().try_for_each(|&(one, other, is_right)| {
+        holds(|| {
+            let (checked, [first, second]) = match property {
+                Property::OfTwo(holds) => {
+                    let (one, other) = (one.server(1), other.server(2));
+                    (holds(&one, &other).and_then(|()| holds(&other, &one)), ["n1", "n2"])
+                }
+                Property::OfAStep(holds) => (holds(&one.server(1), &other.server(1)), ["before", "after"]),
+            };
+            let claim = match checked {
+                Err(violation) if is_right => format!("this keeps the property, and you say: {violation}"),
+                Ok(()) if !is_right => "this violates the property, and your function accepts it".into(),
+                _ => return Ok(()),
+            };
+            Err(format!("{claim}\n\n  {first}: {}\n  {second}: {}", one.in_words(), other.in_words()))
+        })
+    })
 }
 
 /// `provoke` leads a Raft with this bug to a violation of the property.
