@@ -1,6 +1,6 @@
 //! The parts of the lab `raft-snapshots`.
-use synod_kv::Value;
-use synod_raft::{Index, Members, Request, Response, Settings, Timer};
+use synod_kv::{Command, Value};
+use synod_raft::{Body, Index, Members, Outcome, Request, Response, Settings, Timer};
 use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, script};
 
 // `borrows` in lab.toml brings these files.
@@ -49,7 +49,7 @@ pub fn a_joint_quorum_has_two_majorities(_: &Trial) -> Verdict {
     })
 }
 
-fn change_to(voters: &[u32]) -> Request<synod_kv::Command> {
+fn change_to(voters: &[u32]) -> Request<Command> {
     Request::ChangeMembers { voters: ids(voters), learners: Vec::new() }
 }
 
@@ -172,6 +172,28 @@ pub fn a_follower_gets_a_snapshot(_: &Trial) -> Verdict {
                 "n3 should have told n2 that it has the snapshot, and got the entry after it",
             )
         })
+    })?;
+    script::<Raft>(4, Settings { spares: ids(&[4]), ..compacting() }, |cluster| {
+        lead(cluster)?;
+        cluster.call(1, 1, Request::ChangeMembers { voters: ids(&[1, 2, 3]), learners: ids(&[4]) })?;
+        leave_n3_behind(cluster)?;
+        cluster.fire(3, Timer::LeaderContact)?;
+        cluster.deliver(2, 3, CHUNK)?;
+        let why = "a chunk is a sign of life of the leader, so n3 should follow n2";
+        cluster.expect(cluster.node(3).leader() == Some(NodeId(2)), why)?;
+        cluster.deliver(3, 2, "InstallSnapshotReply")?;
+        cluster.deliver(2, 3, CHUNK)?;
+        let why = "n3 should go by the members of the snapshot, among which n4 is a learner";
+        cluster.expect(cluster.node(3).members() == cluster.node(2).members(), why)?;
+        let matched = Outcome::Matched { index: cluster.node(2).log().snapshot_index() };
+        let why = "n3 should answer `Matched` for the last entry of the snapshot, with `round: 0`";
+        cluster.expect(last_outcome(cluster) == Some(matched), why)?;
+        cluster.deliver(3, 2, "AppendEntriesReply")?;
+        // The crash takes every record that the answer did not wait for.
+        cluster.crash(3, 9)?;
+        cluster.boot(3)?;
+        let why = "n3 has told n2 that it has the snapshot, and must have it after a crash";
+        cluster.expect(cluster.node(3).log().snapshot().is_some(), why)
     })
 }
 
@@ -190,8 +212,52 @@ pub fn a_late_snapshot_takes_nothing_back(_: &Trial) -> Verdict {
         cluster.deliver(2, 3, "AppendEntries")?;
         cluster.deliver(2, 3, CHUNK)?;
         let why = "n3 had applied entry 2, and the late snapshot of entry 1 must not take that back";
-        cluster.expect(cluster.node(3).last_applied() == Index(2), why)
+        cluster.expect(cluster.node(3).last_applied() == Index(2), why)?;
+        let why =
+            "n3 has all that the snapshot replaces, and should answer `Matched` for entry 1, with `round: 0`";
+        cluster.expect(last_outcome(cluster) == Some(Outcome::Matched { index: Index(1) }), why)
+    })?;
+    script::<Raft>(3, compacting(), |cluster| {
+        elect(cluster, 1, &[2])?;
+        leave_n3_behind(cluster)?;
+        cluster.deliver(2, 3, CHUNK)?;
+        cluster.deliver(3, 2, "InstallSnapshotReply")?;
+        cluster.deliver_a_copy(2, 3, CHUNK)?;
+        cluster.deliver(3, 2, "AppendEntriesReply")?;
+        // This write outweighs the snapshot, so n3 makes one of its own and drops entry 1.
+        cluster.call(1, 2, Command::Put { key: 1, value: Value::Text("x".repeat(300)) }.into())?;
+        for _ in 0..2 {
+            cluster.deliver(2, 3, "AppendEntries")?;
+            cluster.deliver(3, 2, "AppendEntriesReply")?;
+        }
+        cluster.fire(2, Timer::Heartbeat)?;
+        cluster.deliver_newest(2, 3, "AppendEntries")?;
+        cluster.fire(3, Timer::Snapshot)?;
+        cluster.deliver(2, 3, CHUNK)?;
+        let why = "n3 has a later snapshot of its own, and the late one of entry 1 must not replace it";
+        cluster.expect(cluster.node(3).last_applied() == Index(3), why)
+    })?;
+    script::<Raft>(3, compacting(), |cluster| {
+        elect(cluster, 1, &[2])?;
+        leave_n3_behind(cluster)?;
+        // n1 stands for a later term, which n3 hears of before the chunk arrives.
+        cluster.deliver(2, 1, "AppendEntries")?;
+        for server in [1, 3] {
+            cluster.fire(server, Timer::LeaderContact)?;
+        }
+        cluster.fire(1, Timer::Election)?;
+        cluster.settle_among(&[1, 3])?;
+        cluster.deliver(2, 3, CHUNK)?;
+        let why = "the chunk is of an earlier term: n3 should answer `StaleTerm` with `round: 0`, and not follow n2";
+        let refuses = last_outcome(cluster) == Some(Outcome::StaleTerm);
+        cluster.expect(refuses && cluster.node(3).leader() != Some(NodeId(2)), why)
     })
+}
+
+/// The outcome in n3's latest message to n2, if that is an `AppendEntriesReply` of round 0. Another round could confirm a read.
+fn last_outcome(cluster: &Cluster<'_>) -> Option<Outcome> {
+    let message = cluster.on_the_way(3, 2).pop()?;
+    if let Body::AppendEntriesReply { outcome, round: 0 } = message.body { Some(outcome) } else { None }
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
