@@ -191,7 +191,8 @@ fn other_correct_solutions_get_all_points_and_wrong_ones_lose_their_part() {
         (Checkout::open(None).unwrap(), toml::from_str::<Cases>(&read("wrong.toml")).unwrap());
     for lab in ["paxos", "two-phase-commit", "raft-log"] {
         let project = Project::cut(&checkout, &checkout.lab(lab).unwrap()).unwrap();
-        let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
+        let options = DeskOptions { secret: Some("a secret".into()), ..DeskOptions::new(desk()) };
+        let desk = Desk::open(&project, &options).unwrap();
         let correct = read(&format!("{lab}.rs"));
         let grade = desk.grade(&Submission::of(lab, &correct)).unwrap();
         assert_eq!(grade.points, 100, "{grade:#?}");
