@@ -36,6 +36,7 @@ mod proposer;
 mod acceptor;
 mod learner;
 mod catch_up;
+mod large_state;
 mod client;
 mod read;
 mod lease;

@@ -229,7 +229,9 @@ fn reconfigured(effects: &[Effect<MultiPaxosNode>]) -> Json {
 /// Who decides which slots, as the record of the snapshot has it.
 fn schedule_of(effects: &[Effect<MultiPaxosNode>]) -> Json {
     let schedule = effects.iter().find_map(|effect| match effect {
-        Effect::Persist(Record::Snapshot { snapshot, .. }) => Some(&snapshot.schedule),
+        Effect::Persist(Record::Snapshot { snapshot, .. } | Record::LargeSnapshot { snapshot, .. }) => {
+            Some(&snapshot.schedule)
+        }
         _ => None,
     });
     json!(schedule.into_iter().flat_map(Schedule::eras).map(era_of).collect::<Vec<_>>())

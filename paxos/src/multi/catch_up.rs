@@ -12,6 +12,7 @@ use crate::Ballot;
 
 use super::{
     Accept, MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Slot, Snapshot, Value,
+    large_state::{BYTES_PER_HEARTBEAT, large_size},
     node::{Role, Timer},
 };
 
@@ -24,6 +25,8 @@ pub(crate) struct Progress {
     helped_through: Option<Slot>,
     /// A heartbeat was sent since.
     is_stalled: bool,
+    /// The snapshot of a large state gets so many more heartbeats to arrive.
+    grace: usize,
 }
 
 impl<S: StateMachine> MultiPaxos<S> {
@@ -40,7 +43,9 @@ impl<S: StateMachine> MultiPaxos<S> {
         leadership.round += 1;
         let mut lost = Vec::new();
         for (&peer, progress) in &mut leadership.followers {
-            if progress.is_stalled {
+            if progress.grace > 0 {
+                progress.grace -= 1;
+            } else if progress.is_stalled {
                 progress.helped_through = None;
             }
             progress.is_stalled = progress.helped_through.is_some();
@@ -90,9 +95,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         if progress.helped_through.is_some_and(|through| missing <= through) {
             return;
         }
-        progress.is_stalled = false;
+        (progress.is_stalled, progress.grace) = (false, 0);
         if let Some(snapshot) = self.persistent.snapshot.clone().filter(|_| missing <= self.persistent.cut) {
             progress.helped_through = Some(snapshot.through);
+            if let Some(size) = large_size(&self.replicated) {
+                // The transfer takes long, and the follower then needs the slots after it, so the next snapshot waits.
+                (progress.grace, self.weights.due) = (size / BYTES_PER_HEARTBEAT, size);
+            }
             return out.send(to, MultiPaxosMessage::Install { ballot, snapshot });
         }
         let last = chosen.min(missing.plus(self.config.max_slots_per_message - 1));

@@ -1,23 +1,29 @@
 //! The learner: which slots are chosen, and their execution in order (§3); snapshots of what they came to.
 use alloc::sync::Arc;
-use core::time::Duration;
+use core::{mem, time::Duration};
 
-use synod_protocol::{Caller, Effects, Replicated, StateMachine, weight};
+use synod_protocol::{Caller, ClientId, Effects, Replicated, StateMachine, weight};
 
 use super::{
-    MultiPaxos, MultiPaxosEvent, Record, Request, Response, Slot, Snapshot, Timer, Value, client::recall,
+    MultiPaxos, MultiPaxosEvent, Reconfiguration, Record, Request, Response, Schedule, Slot, Snapshot, Timer,
+    Value,
+    client::recall,
+    large_state::{SNAPSHOT_RATE, large_size},
+    schedule::Outcome,
 };
 
-/// The bytes of the last snapshot, and of the slots that were executed after it.
+/// The bytes of the slots that were executed after the last snapshot, and the bytes at which the next one is due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Weights {
-    snapshot: usize,
+    pub(crate) due: usize,
     log: usize,
 }
 
 impl Weights {
-    pub(crate) fn after<S: StateMachine>(snapshot: &Snapshot<S>) -> Weights {
-        Weights { snapshot: weight(&snapshot.image), log: 0 }
+    /// `state` is the content of the snapshot. A large state tells its size, because weighing it would take too long.
+    pub(crate) fn after<S: StateMachine>(snapshot: &Snapshot<S>, state: &Replicated<S>) -> Weights {
+        let due = large_size(state).map_or_else(|| weight(&snapshot.image), |size| size / SNAPSHOT_RATE);
+        Weights { due, log: 0 }
     }
 }
 
@@ -84,21 +90,15 @@ impl<S: StateMachine> MultiPaxos<S> {
             let Value::Command { client, number, command } = &vote.value else { continue };
             self.weights.log += weight(&**command);
             let (client, number) = (*client, *number);
-            // A call may be chosen for many slots, by then for something else: the first time counts.
-            let response = match (&**command, recall(&self.replicated, &self.schedule, client, number)) {
-                (_, Some(response)) => response,
-                (Request::Command(command), None) => {
-                    self.replicated.apply(client, number, command).map(Response::Output)
+            let call = (client, number);
+            let reconfigure = |schedule: &mut Schedule, wish: &Reconfiguration| {
+                let outcome = schedule.execute(call, wish, *slot, self.config.window, &self.servers);
+                if let Ok((epoch, from)) = outcome {
+                    out.note(MultiPaxosEvent::Reconfigured { epoch, from });
                 }
-                (Request::Reconfigure(wish), None) => {
-                    let (window, call) = (self.config.window, (client, number));
-                    let outcome = self.schedule.execute(call, wish, *slot, window, &self.servers);
-                    if let Ok((epoch, from)) = outcome {
-                        out.note(MultiPaxosEvent::Reconfigured { epoch, from });
-                    }
-                    Some(outcome.into())
-                }
+                outcome
             };
+            let response = execute_call(&mut self.replicated, &mut self.schedule, call, command, reconfigure);
             if self.waiting.get(&client).is_some_and(|(waiting, _)| *waiting <= number) {
                 let answered = self.waiting.remove(&client).filter(|(waiting, _)| *waiting == number);
                 if let (Some(_), Some(response)) = (answered, response) {
@@ -126,15 +126,19 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
         let (through, last) = (self.chosen, self.persistent.snapshot.as_ref());
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(self.config.snapshot_every);
-        if through < earliest || self.weights.log <= self.weights.snapshot {
+        if through < earliest || self.weights.log <= self.weights.due {
             return;
         }
         let cut = through.minus(self.config.kept_behind_snapshot).max(self.persistent.cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
         let (schedule, image) = (self.schedule.clone(), self.replicated.image());
         let snapshot = Arc::new(Snapshot { through, schedule, image });
-        self.weights = Weights::after(&snapshot);
-        self.persistent.write(Record::Snapshot { snapshot, cut }, out);
+        self.weights = Weights::after(&snapshot, &self.replicated);
+        let record = match large_size(&self.replicated) {
+            None => Record::Snapshot { snapshot, cut },
+            Some(_) => Record::LargeSnapshot { snapshot, cut },
+        };
+        self.persistent.write(record, out);
     }
 
     /// Takes over what the slots up to a later one came to, and with it that they are chosen.
@@ -147,9 +151,26 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
         out.note(MultiPaxosEvent::Installed { through });
         self.persistent.write(Record::Snapshot { snapshot: snapshot.clone(), cut: through }, out);
-        self.replicated = Replicated::restore(&snapshot.image);
+        out.discard(Arc::new(mem::replace(&mut self.replicated, Replicated::restore(&snapshot.image))));
         self.schedule = snapshot.schedule.clone();
-        self.weights = Weights::after(snapshot);
+        self.weights = Weights::after(snapshot, &self.replicated);
         (self.chosen, self.executed) = (through, through);
+    }
+}
+
+/// Executes the call of a chosen slot, and returns its response unless a later call of its client was executed.
+///
+/// A call may be chosen for many slots, even with different requests. Only the first of these slots takes effect.
+pub(crate) fn execute_call<S: StateMachine>(
+    replicated: &mut Replicated<S>,
+    schedule: &mut Schedule,
+    (client, number): (ClientId, u64),
+    request: &Request<S::Command>,
+    reconfigure: impl FnOnce(&mut Schedule, &Reconfiguration) -> Outcome,
+) -> Option<Response<S::Output>> {
+    match (request, recall(replicated, schedule, client, number)) {
+        (_, Some(response)) => response,
+        (Request::Command(command), None) => replicated.apply(client, number, command).map(Response::Output),
+        (Request::Reconfigure(wish), None) => Some(reconfigure(schedule, wish).into()),
     }
 }

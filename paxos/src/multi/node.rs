@@ -10,8 +10,8 @@ use crate::Ballot;
 
 use super::{
     Accept, Accepted, Acceptor, Config, MultiPaxosEvent, MultiPaxosMessage, Record, Request, Response,
-    RoleName, Schedule, Slot, Snapshot, View, election::Candidacy, learner::Weights, proposer::Leadership,
-    slow_disks::Backoff,
+    RoleName, Schedule, Slot, Snapshot, View, election::Candidacy, large_state, learner::Weights,
+    proposer::Leadership, slow_disks::Backoff,
 };
 
 /// A server of a cluster that replicates `S`.
@@ -94,6 +94,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         assert!(servers.contains(&id), "{id} must be a member of its own cluster, or a spare");
         let snapshot = durable.snapshot.as_deref();
         let through = snapshot.map_or(Slot::ZERO, |snapshot| snapshot.through);
+        let replicated = snapshot.map_or_else(Replicated::default, |it| Replicated::restore(&it.image));
         let mut node = MultiPaxos {
             id,
             config: config.clone(),
@@ -105,9 +106,9 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             role: Role::Follower { leader: None },
             chosen: through,
             executed: through,
-            weights: snapshot.map_or_else(Weights::default, Weights::after),
+            weights: snapshot.map_or_else(Weights::default, |it| Weights::after(it, &replicated)),
             backoff: Backoff::default(),
-            replicated: snapshot.map_or_else(Replicated::default, |it| Replicated::restore(&it.image)),
+            replicated,
             waiting: BTreeMap::new(),
             highest: durable.promised,
             persistent: Stable::recovered(durable),
@@ -118,6 +119,14 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         node.execute(node.persistent.chosen, out);
         out.set_timer(Timer::Election, node.election_timeout());
         node
+    }
+
+    fn shortened(record: &Record<S>) -> Option<Record<S>> {
+        large_state::shortened(record)
+    }
+
+    fn expanded(durable: &Acceptor<S>, record: Record<S>) -> Record<S> {
+        large_state::expanded(durable, &record).unwrap_or(record)
     }
 
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {

@@ -1,8 +1,9 @@
 //! What must survive a crash, and the records that change it.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
+use core::mem;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Durable, Image, StateMachine};
+use synod_protocol::{Durable, Garbage, Image, StateMachine};
 
 use crate::Ballot;
 
@@ -66,12 +67,27 @@ pub enum Record<S: StateMachine> {
         snapshot: Arc<Snapshot<S>>,
         cut: Slot,
     },
+    /// As `Snapshot`, for the snapshot that a server takes of its own large state. A disk may write a `ShortSnapshot` in its place.
+    LargeSnapshot {
+        snapshot: Arc<Snapshot<S>>,
+        cut: Slot,
+    },
+    /// The [short form](synod_protocol::Node::shortened) of a `LargeSnapshot`, which lacks the image. By itself it changes nothing.
+    ShortSnapshot {
+        through: Slot,
+        schedule: Arc<Schedule>,
+        cut: Slot,
+    },
 }
 
 impl<S: StateMachine> Durable for Acceptor<S> {
     type Record = Record<S>;
 
     fn apply(&mut self, record: &Record<S>) {
+        self.apply_without_freeing(record);
+    }
+
+    fn apply_without_freeing(&mut self, record: &Record<S>) -> Option<Garbage> {
         match record {
             Record::Promised(ballot) => self.promised = *ballot,
             Record::Voted { ballot, first, values, chosen } => {
@@ -81,13 +97,16 @@ impl<S: StateMachine> Durable for Acceptor<S> {
                     self.votes.insert(Slot(slot), Vote { ballot: *ballot, value: value.clone() });
                 }
             }
-            Record::Snapshot { snapshot, cut } => {
+            Record::Snapshot { snapshot, cut } | Record::LargeSnapshot { snapshot, cut } => {
                 self.chosen = self.chosen.max(snapshot.through);
                 self.cut = *cut;
-                self.votes = self.votes.split_off(&cut.next());
-                self.snapshot = Some(snapshot.clone());
+                let kept = self.votes.split_off(&cut.next());
+                let cut_votes = mem::replace(&mut self.votes, kept);
+                return Some(Arc::new((cut_votes, self.snapshot.replace(snapshot.clone()))));
             }
+            Record::ShortSnapshot { .. } => {}
         }
+        None
     }
 
     /// The votes may weigh as much as the snapshot, so a checkpoint writes them apart from it, in runs of one ballot.

@@ -144,6 +144,11 @@ impl Schedule {
         (*latest >= number).then(|| (*latest == number).then_some(*outcome))
     }
 
+    /// Returns these configurations, with no memory of any call.
+    pub(crate) fn without_calls(&self) -> Schedule {
+        Schedule { current: self.current.clone(), later: self.later.clone(), calls: BTreeMap::new() }
+    }
+
     /// Slot `slot` is executed, and says this. It is the first of its call to be so.
     pub(crate) fn execute(
         &mut self,

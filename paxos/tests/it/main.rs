@@ -9,6 +9,7 @@ mod checkpoints;
 mod chosen;
 mod laws;
 mod long_logs;
+mod large_state;
 mod slow_disks;
 mod bad_input;
 mod far_slots;

@@ -181,9 +181,10 @@ impl Words for ManySlots {
                 let values: Vec<String> = values.iter().map(value).collect();
                 format!("voted in {ballot} from slot {first} for {}", values.join(", "))
             }
-            multi::Record::Snapshot { snapshot, cut } => {
+            multi::Record::Snapshot { snapshot, cut } | multi::Record::LargeSnapshot { snapshot, cut } => {
                 format!("snapshot of slots up to {}, votes cut up to {cut}", snapshot.through)
             }
+            multi::Record::ShortSnapshot { .. } => unreachable!("only a disk shortens a record"),
         })
     }
 

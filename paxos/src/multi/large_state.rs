@@ -1,0 +1,62 @@
+//! Snapshots of a large state: taking one costs no time in proportion to its bytes.
+//!
+//! The image shares its data with the state machine, and the disk need not write it, because it follows from the previous snapshot
+//! and the votes. The disk writes a [`Record::ShortSnapshot`], and executes those votes again when it reads the record at boot.
+use alloc::sync::Arc;
+
+use synod_protocol::{Replicated, StateMachine};
+
+use super::{Acceptor, Record, Schedule, Slot, Snapshot, Value, learner::execute_call};
+
+/// A state is large if its [`StateMachine::size`] exceeds this.
+const LARGE_BYTES: usize = 1 << 20;
+
+/// About what a session takes in a snapshot.
+const SESSION_BYTES: usize = 64;
+
+/// The snapshot of a large state costs no encoding, so it is due when the log outweighs a quarter of it. That bounds the log's memory.
+pub(crate) const SNAPSHOT_RATE: usize = 4;
+
+/// A leader waits a heartbeat for so many bytes of a snapshot before it sends the snapshot again.
+pub(crate) const BYTES_PER_HEARTBEAT: usize = 2 << 20;
+
+/// Returns the bytes of the state and its sessions, if the state is large.
+pub(crate) fn large_size<S: StateMachine>(state: &Replicated<S>) -> Option<usize> {
+    let size = state.state_machine().size().filter(|size| *size > LARGE_BYTES)?;
+    Some(size.saturating_add(state.sessions().len().saturating_mul(SESSION_BYTES)))
+}
+
+/// The short record keeps the schedule, which depends on settings that may differ at the next boot.
+pub(crate) fn shortened<S: StateMachine>(record: &Record<S>) -> Option<Record<S>> {
+    let Record::LargeSnapshot { snapshot, cut } = record else { return None };
+    let schedule = Arc::new(snapshot.schedule.clone());
+    Some(Record::ShortSnapshot { through: snapshot.through, schedule, cut: *cut })
+}
+
+/// Takes the snapshot of a [`Record::ShortSnapshot`] again, from the acceptor that the record was written after.
+///
+/// The record itself shows that the votes up to its slot are chosen, although `acceptor.chosen` may lag. Returns `None` for another
+/// record, or if a vote is missing.
+pub(crate) fn expanded<S: StateMachine>(acceptor: &Acceptor<S>, record: &Record<S>) -> Option<Record<S>> {
+    let Record::ShortSnapshot { through, schedule, cut } = record else { return None };
+    // The image depends on which calls were reconfigurations, because they use up their numbers, but not on their outcomes. So
+    // `calls` only remembers them, and needs neither the window nor the address book.
+    let (after, mut replicated, mut calls) = match acceptor.snapshot.as_deref() {
+        Some(last) => (last.through, Replicated::restore(&last.image), last.schedule.clone()),
+        None => (Slot::ZERO, Replicated::default(), schedule.without_calls()),
+    };
+    if *through <= after {
+        return None;
+    }
+    for slot in after.then_to(*through) {
+        if let Value::Command { client, number, command } = &acceptor.votes.get(&slot)?.value {
+            let call = (*client, *number);
+            execute_call(&mut replicated, &mut calls, call, command, |calls, wish| {
+                calls.execute(call, wish, slot, 0, &[])
+            });
+        }
+    }
+    let snapshot =
+        Snapshot { through: *through, schedule: Schedule::clone(schedule), image: replicated.image() };
+    Some(Record::LargeSnapshot { snapshot: Arc::new(snapshot), cut: *cut })
+}
