@@ -15,6 +15,7 @@ mod syntax;
 mod expressions;
 mod config;
 mod scope;
+mod levels;
 mod kinds;
 mod build;
 mod lower;
@@ -38,7 +39,7 @@ pub struct Refusal {
 
 impl Place {
     /// Whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, and no
-    /// verdict depends on the order of a `CHOOSE` in them. So these two cautious refusals do not apply there.
+    /// verdict depends on the order of a `CHOOSE` in them. So the cautious refusals do not apply there.
     fn is_confirmed(&self) -> bool {
         crate::shelf::is_packed_line(Path::new(&*self.file), self.line)
     }

@@ -126,6 +126,16 @@ fn replacements<'a>(
         {
             return Err(at.refuse(format!("this replacement of {name}")));
         }
+        if ["TRUE", "FALSE", "BOOLEAN", "STRING"].contains(&&**name) {
+            return Err(at.refuse(format!("a replacement of {name}, which is part of the language")));
+        }
+        if let (Meaning::Constant(_), Replacement::Definition(other)) =
+            (&names.entries[entry].meaning, replacement)
+            && arities.is_empty()
+            && names.entries[names.find(at, scope, other)?].leveled.level > Level::Constant
+        {
+            return Err(at.refuse(format!("{other}, which is not constant, for the constant {name}")));
+        }
         all.push((entry, replacement));
     }
     Ok(all)

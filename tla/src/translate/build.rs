@@ -32,6 +32,11 @@ pub(super) fn opaque(expr: Expr) -> Expr {
     call1(Expr::TLCEval, expr)
 }
 
+/// Has the value of the test, but fails if one of these expressions has no value.
+pub(super) fn after(needed: Vec<Expr>, test: Expr) -> Expr {
+    if needed.is_empty() { test } else { and([call2(Expr::In, Expr::TupleLit(needed), Expr::Any), test]) }
+}
+
 /// Multiplied by 2^32, a number overflows the engine's 64 bits exactly if it does not fit into 32.
 pub(super) fn checked(number: Expr) -> Expr {
     call2(Expr::Div, call2(Expr::Mul, number, int(1 << 32)), int(1 << 32))

@@ -103,6 +103,10 @@ impl Kinds {
         Ok(())
     }
 
+    pub(super) fn is_number(&self, kind: Kind) -> bool {
+        self.root(kind) == Kind::NUMBER
+    }
+
     fn root(&self, mut kind: Kind) -> Kind {
         while let Shape::Same(other) = self.0[kind.0] {
             kind = other;

@@ -2,7 +2,11 @@
 //!
 //! The engine scopes names dynamically and evaluates arguments eagerly. So each call is replaced by the body of its definition, each
 //! bound name gets a unique number, and primes are pushed down to the variables. Only recursive definitions remain calls.
-use std::{collections::BTreeMap, iter, mem, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    iter, mem,
+    sync::Arc,
+};
 
 use tla_checker::{
     ast::{Expr, Value},
@@ -18,8 +22,9 @@ use super::{
     syntax::{Definition, Form, Node, Parameter, Unit, What},
 };
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Level {
+    #[default]
     Constant,
     State,
     Action,
@@ -366,7 +371,10 @@ impl<'a> Lowering<'a> {
             }
         }
         let (after, kind) = self.primed(node, cx)?;
-        Ok(equal(after, self.value(node, kind, cx)?))
+        let before = self.value(node, kind, cx)?;
+        // As a value, a tuple is compared whole, which fails if one of its variables has no next value yet.
+        let is_whole = cx.role == Role::Value && self.purpose.is_model();
+        Ok(if is_whole { opaque(call2(Expr::Eq, after, before)) } else { equal(after, before) })
     }
 
     pub(super) fn primed(&mut self, node: &'a Node, cx: Context) -> Lowered {
@@ -384,6 +392,24 @@ impl<'a> Lowering<'a> {
             _ if self.purpose.is_model() => checked(number),
             _ => number,
         }
+    }
+
+    /// The set of all model values of the cfg.
+    pub(super) fn model_values(&self) -> Expr {
+        let (mut all, mut open) = (BTreeSet::new(), Vec::new());
+        for (_, replacement) in &self.replacements {
+            if let Replacement::Value(value) = replacement {
+                open.push(value);
+            }
+        }
+        while let Some(value) = open.pop() {
+            if let Value::Set(elements) = value {
+                open.extend(elements.iter());
+            } else if matches!(value, Value::Model(_)) {
+                all.insert(value.clone());
+            }
+        }
+        Expr::Lit(Value::set(all))
     }
 
     fn kind_of(&mut self, value: &Value) -> Result<Kind, Refusal> {

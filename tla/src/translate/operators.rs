@@ -3,7 +3,7 @@ use tla_checker::ast::{Expr, IntDomain, Value};
 
 use super::{
     Refusal,
-    build::{and, call1, call2, if_else, int, opaque, or_fail, truth},
+    build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
@@ -98,7 +98,12 @@ impl<'a> Lowering<'a> {
             ("DOMAIN", [function]) => {
                 let key = self.kinds.unknown();
                 let kind = self.kinds.fields(key, []);
-                Ok((call1(Expr::Domain, self.value(function, kind, cx)?), self.kinds.set(key)))
+                // TLC computes the values of a function that is not recursive, also if only its domain is needed.
+                let is_computed =
+                    self.purpose.is_model() && self.recursive_function(function, cx.scope).is_none();
+                let function = self.value(function, kind, cx)?;
+                let function = if is_computed { opaque(function) } else { function };
+                Ok((call1(Expr::Domain, function), self.kinds.set(key)))
             }
             ("apply" | ".", [function, key]) => {
                 if let Some(entry) = self.recursive_function(function, cx.scope) {
@@ -166,14 +171,16 @@ impl<'a> Lowering<'a> {
                 let (part, element) = self.set(part, cx)?;
                 let kind = self.kinds.set(element);
                 let whole = self.value(whole, kind, cx)?;
-                opaque(self.subset(part, whole))
+                let operands = self.operands_of(&whole);
+                opaque(after(operands, self.subset(part, whole)))
             }
             ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
             ("[A]_v", [action, subscript]) => {
                 call2(Expr::Or, self.formula(action, cx)?, self.unchanged(subscript, cx)?)
             }
             ("<<A>>_v", [action, subscript]) => {
-                and([self.formula(action, cx)?, call1(Expr::Not, self.unchanged(subscript, cx)?)])
+                let action = self.formula(action, cx)?;
+                and([action, call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?)])
             }
             ("ENABLED", [action]) if !cx.is_primed => {
                 let action = self.formula(action, cx.with(Role::Next))?;

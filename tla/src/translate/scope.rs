@@ -1,12 +1,13 @@
 //! What each name means: the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
 //!
-//! Every definition is checked for unknown names, names that are declared twice, and wrong numbers of arguments. TLC rejects these
-//! also where the model does not use the definition.
+//! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
+//! rejects these also where the model does not use the definition.
 use std::{collections::BTreeMap, iter};
 
 use super::{
     Place, Refusal,
-    lower::Term,
+    levels::Leveled,
+    lower::{Level, Term},
     syntax::{Definition, Form, Module, Node, Parameter, Unit, What},
 };
 
@@ -61,6 +62,11 @@ pub(super) struct Entry<'a> {
     /// The number of arguments that each parameter takes.
     pub(super) arities: Vec<usize>,
     pub(super) is_instantiated: bool,
+    pub(super) leveled: Leveled,
+    /// The entries of the parameters of a definition.
+    pub(super) parameters: Vec<usize>,
+    /// The highest level that an argument for this parameter may have.
+    pub(super) most: Level,
 }
 
 /// The names that a module gives to those that extend it, each with its entry.
@@ -73,6 +79,9 @@ struct Family<'a> {
     instance: Option<(&'a [(String, Node)], Scope)>,
     read: BTreeMap<&'a str, Exports<'a>>,
     declared: Vec<&'a str>,
+    has_variables: bool,
+    /// The levels of the substitutions for constants.
+    constants: Vec<Leveled>,
 }
 
 pub(super) struct Names<'a> {
@@ -122,9 +131,10 @@ impl<'a> Names<'a> {
                     vec![(&**name, self.find(&unit.at, scope, name)?)]
                 }
                 What::Assumption(node) | What::Theorem(node) => {
-                    self.check(node, scope)?;
+                    let leveled = self.check(node, scope)?;
                     // TLC does not check the assumptions of an instantiated module.
                     if matches!(unit.what, What::Assumption(_)) && !is_instance {
+                        self.limit(&unit.at, &[leveled], Level::Constant)?;
                         self.assumptions.push((node, scope));
                     }
                     continue;
@@ -171,6 +181,9 @@ impl<'a> Names<'a> {
         if let Some((name, _)) = with.iter().find(|(name, _)| !family.declared.contains(&&**name)) {
             return Err(at.refuse(format!("a substitution for {name}, which {module} does not declare")));
         }
+        if family.has_variables {
+            self.limit(at, &family.constants, Level::Constant)?;
+        }
         exports.retain(|(name, _)| !family.declared.contains(name));
         Ok(exports)
     }
@@ -184,29 +197,44 @@ impl<'a> Names<'a> {
         family: &mut Family<'a>,
     ) -> Result<Exports<'a>, Refusal> {
         family.declared.push(name);
-        let meaning = match family.instance {
+        let is_variable = matches!(unit.what, What::Variable(_));
+        let (meaning, leveled) = match family.instance {
             Some((with, outer)) => match with.iter().find(|(replaced, _)| replaced == name) {
-                Some((_, node)) => {
-                    self.check_argument(node, arity, outer)?;
-                    Meaning::Argument(node, outer)
-                }
+                Some((_, node)) => (Meaning::Argument(node, outer), self.check_argument(node, arity, outer)?),
                 None => {
                     let same = self.lookup(outer, name).filter(|it| self.entries[*it].arities.len() == arity);
                     let missing =
                         || unit.at.refuse(format!("an INSTANCE of this module with nothing for {name}"));
-                    return Ok(vec![(name, same.ok_or_else(missing)?)]);
+                    let same = same.ok_or_else(missing)?;
+                    self.note_level(unit, same, family)?;
+                    return Ok(vec![(name, same)]);
                 }
             },
-            None if matches!(unit.what, What::Variable(_)) => {
+            None if is_variable => {
                 self.variables.push(name);
-                Meaning::Variable(name)
+                (Meaning::Variable(name), Leveled::of(Level::State))
             }
             None => {
                 self.constants.push((&unit.at, name));
-                Meaning::Constant(name)
+                (Meaning::Constant(name), Leveled::default())
             }
         };
-        Ok(vec![(name, self.entry(meaning, vec![0; arity]))])
+        let entry = self.entry(meaning, vec![0; arity]);
+        self.entries[entry].leveled = leveled;
+        self.note_level(unit, entry, family)?;
+        Ok(vec![(name, entry)])
+    }
+
+    /// A variable may stand for a state function. A constant must stay one if its module turns out to have variables.
+    fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), Refusal> {
+        let leveled = self.entries[entry].leveled.clone();
+        if matches!(unit.what, What::Variable(_)) {
+            family.has_variables = true;
+            self.limit(&unit.at, &[leveled], Level::State)?;
+        } else {
+            family.constants.push(Leveled::of(leveled.level));
+        }
+        Ok(())
     }
 
     /// Adds names to a scope. A name may come again only with the same meaning.
@@ -248,19 +276,25 @@ impl<'a> Names<'a> {
 
     fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Refusal> {
         let inner = self.define(unit, outer)?;
-        if let What::Definition(Definition { parameters, body, is_recursive_function, .. }) = &unit.what {
+        if let What::Definition(Definition { name, parameters, body, is_recursive_function }) = &unit.what {
             let scope = if *is_recursive_function { inner } else { outer };
             let scope = self.formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
-            self.check(body, scope)?;
+            let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
+            let (entry, leveled) = (self.find(&unit.at, inner, name)?, self.check(body, scope)?);
+            self.entries[entry].parameters = formals;
+            self.entries[entry].leveled = leveled;
         }
         Ok(inner)
     }
 
-    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<(), Refusal> {
+    /// Checks the names in an expression, and returns its level.
+    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<Leveled, Refusal> {
+        let mut parts = Vec::new();
         match &node.form {
-            Form::Number(_) | Form::Text(_) => Ok(()),
+            Form::Number(_) | Form::Text(_) => Ok(Leveled::default()),
             Form::Call(path, arguments) => {
-                let Entry { arities, meaning, .. } = &self.entries[self.resolve(&node.at, scope, path)?];
+                let entry = self.resolve(&node.at, scope, path)?;
+                let Entry { arities, meaning, .. } = &self.entries[entry];
                 if arities.len() != arguments.len() || matches!(meaning, Meaning::Instance(_)) {
                     return Err(node.at.refuse(format!(
                         "{} with {} arguments",
@@ -268,21 +302,36 @@ impl<'a> Names<'a> {
                         arguments.len()
                     )));
                 }
-                iter::zip(arguments, arities.clone())
-                    .try_for_each(|(it, arity)| self.check_argument(it, arity, scope))
-            }
-            Form::Builtin(_, operands) => operands.iter().try_for_each(|it| self.check(it, scope)),
-            Form::Record(_, fields) => fields.iter().enumerate().try_for_each(|(place, (name, value))| {
-                if fields[..place].iter().any(|(other, _)| other == name) {
-                    return Err(node.at.refuse(format!("a record with two fields {name}")));
+                let arities = arities.clone();
+                for (argument, arity) in iter::zip(arguments, arities) {
+                    parts.push(self.check_argument(argument, arity, scope)?);
                 }
-                self.check(value, scope)
-            }),
-            Form::Binding(_, binders, body) => {
-                binders.iter().flat_map(|it| &it.set).try_for_each(|set| self.check(set, scope))?;
+                self.level_of_call(&node.at, entry, &parts)
+            }
+            Form::Builtin(sign, operands) => {
+                for operand in operands {
+                    parts.push(self.check(operand, scope)?);
+                }
+                self.level_of_builtin(&node.at, sign, operands, &parts)
+            }
+            Form::Record(_, fields) => {
+                for (place, (name, value)) in fields.iter().enumerate() {
+                    if fields[..place].iter().any(|(other, _)| other == name) {
+                        return Err(node.at.refuse(format!("a record with two fields {name}")));
+                    }
+                    parts.push(self.check(value, scope)?);
+                }
+                self.limit(&node.at, &parts, Level::Action)
+            }
+            Form::Binding(sign, binders, body) => {
+                for set in binders.iter().flat_map(|it| &it.set) {
+                    parts.push(self.check(set, scope)?);
+                }
+                self.limit(&node.at, &parts, Level::Action)?;
                 let names = binders.iter().flat_map(|it| &it.names).map(|name| (&**name, 0));
                 let inner = self.formals(&node.at, scope, names)?;
-                self.check(body, inner)
+                parts.push(self.check(body, inner)?);
+                self.level_of_builtin(&node.at, sign, &[], &parts)
             }
             Form::Let(units, body) => {
                 let inner = units.iter().try_fold(scope, |scope, unit| self.define_and_check(unit, scope))?;
@@ -290,17 +339,20 @@ impl<'a> Names<'a> {
             }
             Form::Lambda(..) => Err(node.at.refuse("a LAMBDA where a value is needed")),
             Form::Except(function, updates) => {
-                self.check(function, scope)?;
+                parts.push(self.check(function, scope)?);
                 let inner = self.bind(scope, "@", Meaning::Formal);
-                updates.iter().try_for_each(|(path, value)| {
-                    path.iter().try_for_each(|key| self.check(key, scope))?;
-                    self.check(value, inner)
-                })
+                for (path, value) in updates {
+                    for key in path {
+                        parts.push(self.check(key, scope)?);
+                    }
+                    parts.push(self.check(value, inner)?);
+                }
+                self.limit(&node.at, &parts, Level::Action)
             }
         }
     }
 
-    fn check_argument(&mut self, node: &'a Node, arity: usize, scope: Scope) -> Result<(), Refusal> {
+    fn check_argument(&mut self, node: &'a Node, arity: usize, scope: Scope) -> Result<Leveled, Refusal> {
         match &node.form {
             _ if arity == 0 => self.check(node, scope),
             Form::Lambda(parameters, body) if parameters.len() == arity => {
@@ -311,7 +363,8 @@ impl<'a> Names<'a> {
                 if arguments.is_empty()
                     && self.entries[self.resolve(&node.at, scope, path)?].arities == vec![0; arity] =>
             {
-                Ok(())
+                let entry = self.resolve(&node.at, scope, path)?;
+                self.level_of_call(&node.at, entry, &[])
             }
             _ => Err(node.at.refuse(format!("an argument that is no operator with {arity} parameters"))),
         }
@@ -325,6 +378,9 @@ impl<'a> Names<'a> {
     ) -> Result<Scope, Refusal> {
         let names: Vec<_> =
             names.map(|(name, arity)| (name, self.entry(Meaning::Formal, vec![0; arity]))).collect();
+        for &(_, entry) in &names {
+            self.entries[entry].leveled.parameters.insert(entry);
+        }
         self.import(at, scope, &names)
     }
 
@@ -360,7 +416,14 @@ impl<'a> Names<'a> {
     }
 
     pub(super) fn entry(&mut self, meaning: Meaning<'a>, arities: Vec<usize>) -> usize {
-        self.entries.push(Entry { meaning, arities, is_instantiated: false });
+        self.entries.push(Entry {
+            meaning,
+            arities,
+            is_instantiated: false,
+            leveled: Leveled::default(),
+            parameters: Vec::new(),
+            most: Level::Temporal,
+        });
         self.entries.len() - 1
     }
 }

@@ -8,7 +8,7 @@ use tla_checker::{
 
 use super::{
     Refusal,
-    build::{and, call1, call2, if_else, int, opaque, or_fail, truth},
+    build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::{Meaning, Scope},
@@ -54,12 +54,39 @@ impl<'a> Lowering<'a> {
 
     /// Translates `element \in set`, with the element computed once.
     pub(super) fn membership(&mut self, element: Expr, set: Expr) -> Expr {
+        let operands = self.operands_of(&set);
         if matches!(element, Expr::Var(_) | Expr::Lit(_)) || !has_structure(&set) {
-            return self.member(&element, set);
+            return after(operands, self.member(&element, set));
         }
         let name = self.fresh("element");
         let test = self.member(&Expr::Var(name.clone()), set);
-        Expr::Let(name, opaque(element).into(), test.into())
+        after(operands, Expr::Let(name, opaque(element).into(), test.into()))
+    }
+
+    /// The parts of a set that TLC computes before it tests membership, and that `member` may skip.
+    pub(super) fn operands_of(&self, set: &Expr) -> Vec<Expr> {
+        let mut operands = Vec::new();
+        let is_taken_apart =
+            matches!(set, Expr::Union(..) | Expr::Intersect(..) | Expr::SetMinus(..)) || has_structure(set);
+        if self.purpose.is_model() && is_taken_apart {
+            add_operands(set, &mut operands);
+        }
+        operands
+    }
+
+    /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds.
+    fn shaped(&self, shape: Expr, is_comparable: Expr, what: &str) -> Expr {
+        if !self.purpose.is_model() || self.at.is_confirmed() {
+            return shape;
+        }
+        let refusal = self.at.refuse(format!("a value of another shape in a test of membership in {what}"));
+        if_else(shape, truth(true), or_fail(is_comparable, truth(false), &refusal))
+    }
+
+    fn has_values_in(&mut self, it: &Expr, shape: Expr, values: Expr) -> Expr {
+        let key = self.fresh("key");
+        let test = self.member(&call2(Expr::FnApp, it.clone(), Expr::Var(key.clone())), values);
+        and([shape, Expr::Forall(key, call1(Expr::Domain, it.clone()).into(), test.into())])
     }
 
     pub(super) fn subset(&mut self, part: Expr, whole: Expr) -> Expr {
@@ -75,15 +102,14 @@ impl<'a> Lowering<'a> {
     pub(super) fn member(&mut self, it: &Expr, set: Expr) -> Expr {
         let is_in = |set: Expr| call2(Expr::In, it.clone(), set);
         let at = |key: Expr| call2(Expr::FnApp, it.clone(), key);
-        let mut has_values_in = |shape: Expr, values: Expr| {
-            let key = self.fresh("key");
-            let test = self.member(&at(Expr::Var(key.clone())), values);
-            and([is_in(shape), Expr::Forall(key, call1(Expr::Domain, it.clone()).into(), test.into())])
-        };
         match set {
-            Expr::SeqSet(values) => has_values_in(call1(Expr::SeqSet, Expr::Any), *values),
+            Expr::SeqSet(values) => {
+                let is_sequence = is_in(call1(Expr::SeqSet, Expr::Any));
+                let shape = self.shaped(is_sequence, is_in(self.model_values()), "Seq");
+                self.has_values_in(it, shape, *values)
+            }
             Expr::FunctionSet(keys, values) => {
-                has_values_in(call2(Expr::FunctionSet, *keys, Expr::Any), *values)
+                self.has_values_in(it, is_in(call2(Expr::FunctionSet, *keys, Expr::Any)), *values)
             }
             Expr::LabeledAction(label, guarded) if *label == *SIZED => match *guarded {
                 Expr::If(_, set, _) => self.member(it, *set),
@@ -94,6 +120,10 @@ impl<'a> Lowering<'a> {
                 call2(Expr::Le, *low, it.clone()),
                 call2(Expr::Le, it.clone(), *high),
             ]),
+            // TLC looks into an enumerated set first, so `None \in SUBSET S \cup {None}` has a value.
+            Expr::Union(one, other) if has_structure(&one) && !has_structure(&other) => {
+                call2(Expr::Or, self.member(it, *other), self.member(it, *one))
+            }
             Expr::Union(one, other) => call2(Expr::Or, self.member(it, *one), self.member(it, *other)),
             Expr::Intersect(one, other) => and([self.member(it, *one), self.member(it, *other)]),
             Expr::SetMinus(one, other) => {
@@ -104,7 +134,8 @@ impl<'a> Lowering<'a> {
                 and([self.member(it, *base), Expr::Let(name, opaque(it.clone()).into(), test)])
             }
             Expr::Powerset(base) => {
-                and([is_in(call1(Expr::Powerset, Expr::Any)), self.subset(it.clone(), *base)])
+                let shape = self.shaped(is_in(call1(Expr::Powerset, Expr::Any)), truth(false), "SUBSET");
+                and([shape, self.subset(it.clone(), *base)])
             }
             Expr::Cartesian(sets) => {
                 let shape = is_in(Expr::Cartesian(vec![Expr::Any; sets.len()]));
@@ -116,6 +147,10 @@ impl<'a> Lowering<'a> {
                 let shape = is_in(Expr::RecordSet(
                     fields.iter().map(|(name, _)| (name.clone(), Expr::Any)).collect(),
                 ));
+                let strings = Expr::Lit(Value::IntSet(IntDomain::String));
+                let is_record = call2(Expr::Subset, call1(Expr::Domain, it.clone()), strings);
+                let is_comparable = call2(Expr::Or, is_in(self.model_values()), is_record);
+                let shape = self.shaped(shape, is_comparable, "a set of records");
                 let field = |(name, set)| self.member(&at(Expr::Lit(Value::Str(name))), set);
                 and([shape].into_iter().chain(fields.into_iter().map(field)))
             }
@@ -204,9 +239,18 @@ impl<'a> Lowering<'a> {
         }
         if sign == r"\A" || sign == r"\E" {
             let body = self.formula(body, cx)?;
-            let tries_all = sign == r"\E" && self.tries_all(cx);
+            let (is_guard, is_exists) = (self.tries_all(cx), sign == r"\E");
+            let is_value = cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model();
+            // The engines try only numbers in the same order. TLC may fail at any other element before it gets to the one that decides.
+            let is_unordered = (is_guard || is_value)
+                && !bound.iter().all(|(.., kind)| self.kinds.is_number(*kind))
+                && !self.at.is_confirmed();
             let quantify = |body: Expr, (name, set, _): Bound| match sign {
-                _ if tries_all => call2(Expr::In, truth(true), Expr::SetMap(name, set.into(), body.into())),
+                _ if is_unordered || is_guard && is_exists => {
+                    let negations = Expr::SetMap(name, set.into(), call1(Expr::Not, body).into());
+                    let has = call2(Expr::In, truth(!is_exists), negations);
+                    if is_exists { has } else { call1(Expr::Not, has) }
+                }
                 r"\E" => Expr::Exists(name, set.into(), body.into()),
                 _ => Expr::Forall(name, set.into(), body.into()),
             };
@@ -278,16 +322,19 @@ impl<'a> Lowering<'a> {
                 self.at.refuse(format!(r"a bound name without a set: `{} \in …`", names[0]))
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
-                let (name, (set, kind)) = (self.fresh(&group[0]), self.set(set, cx)?);
+                let (name, (mut set, kind)) = (self.fresh(&group[0]), self.set(set, cx)?);
                 let whole = value(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(whole.clone(), kind)];
                 if *is_tuple {
-                    let fits = call2(Expr::Eq, call1(Expr::Len, whole.clone()), int(group.len() as i64));
-                    let tuple = or_fail(
-                        fits,
-                        whole,
-                        &self.at.refuse("a tuple of names for a tuple of another length"),
-                    );
+                    let fits = |it: Expr| call2(Expr::Eq, call1(Expr::Len, it), int(group.len() as i64));
+                    let refusal = self.at.refuse("a tuple of names for a tuple of another length");
+                    // TLC also fails if the body uses none of the names.
+                    if self.purpose.is_model() && !has_structure(&set) {
+                        let each = fits(Expr::Var(name.clone()));
+                        let all_fit = Expr::Forall(name.clone(), set.clone().into(), each.into());
+                        set = or_fail(all_fit, set, &refusal);
+                    }
+                    let tuple = or_fail(fits(whole.clone()), whole, &refusal);
                     let part = |place: usize| {
                         (call2(Expr::FnApp, tuple.clone(), int(place as i64)), self.kinds.unknown())
                     };
@@ -306,6 +353,49 @@ impl<'a> Lowering<'a> {
             }
         }
         Ok((bound, scope))
+    }
+}
+
+/// The set without the guard of its size.
+fn unguarded(set: &Expr) -> &Expr {
+    match set {
+        Expr::LabeledAction(label, guarded) if **label == *SIZED => match &**guarded {
+            Expr::If(_, inner, _) => inner,
+            _ => set,
+        },
+        _ => set,
+    }
+}
+
+/// TLC filters a set at once if it is enumerated or a range, and otherwise only when it has to.
+fn is_filtered_at_once(base: &Expr) -> bool {
+    match unguarded(base) {
+        Expr::TLCEval(inner) | Expr::SetFilter(_, inner, _) => is_filtered_at_once(inner),
+        Expr::SetRange(..) => true,
+        Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
+            is_filtered_at_once(one) && is_filtered_at_once(other)
+        }
+        _ => !has_structure(base),
+    }
+}
+
+fn add_operands(set: &Expr, all: &mut Vec<Expr>) {
+    match unguarded(set) {
+        Expr::Lit(_) | Expr::Var(_) => {}
+        Expr::Union(one, other)
+        | Expr::Intersect(one, other)
+        | Expr::SetMinus(one, other)
+        | Expr::FunctionSet(one, other)
+        | Expr::SetRange(one, other) => {
+            add_operands(one, all);
+            add_operands(other, all);
+        }
+        Expr::SeqSet(base) | Expr::Powerset(base) => add_operands(base, all),
+        Expr::TLCEval(base) if has_structure(base) => add_operands(base, all),
+        Expr::SetFilter(_, base, _) if !is_filtered_at_once(base) => add_operands(base, all),
+        Expr::Cartesian(sets) => sets.iter().for_each(|it| add_operands(it, all)),
+        Expr::RecordSet(fields) => fields.iter().for_each(|(_, it)| add_operands(it, all)),
+        other => all.push(other.clone()),
     }
 }
 

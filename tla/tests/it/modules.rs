@@ -104,6 +104,52 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     is_refused("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2), "shape");
 }
 
+/// TLC stops with an error at each of these, although the part with the error does not decide the value.
+#[test]
+fn an_error_that_a_short_cut_would_skip_is_refused() {
+    for (line, construct) in [
+        (r"Inv == 1 \in {k \in {0, 1} : 1 \div k = 1}", "cannot evaluate"),
+        (r"Inv == 1 \in {1} \cup {Head(<<>>)}", "cannot evaluate"),
+        (r"Inv == <<>> \in Seq({Head(<<>>)})", "cannot evaluate"),
+        (r"Inv == {} \subseteq {Head(<<>>)} \cup Nat", "cannot evaluate"),
+        (r"Inv == DOMAIN [k \in {0} |-> 1 \div k] = {0}", "cannot evaluate"),
+        (r#"U == [zz |-> 0]  Inv == \E s \in {"zz", "yy"} : [yy |-> 1][s] = 1"#, "cannot evaluate"),
+        (r#"U == [zz |-> 0]  Inv == ~ \A s \in {"zz", "yy"} : [yy |-> 1][s] = 2"#, "cannot evaluate"),
+        (r"Inv == \A <<a, b>> \in {<<1, 2, 3>>} : TRUE", "another length"),
+        (r"Inv == (0 :> 1) \notin Seq(Nat)", "another shape"),
+        (r"CONSTANT A  Inv == (A :> 1) \notin [a : Nat]", "another shape"),
+        (r"CONSTANT A  Inv == A \notin SUBSET {1}", "another shape"),
+    ] {
+        is_refused(line, "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A", ("M.tla", 6), construct);
+    }
+    let early = r"VARIABLE y  First == Init /\ y = 0  Step == Next /\ ~UNCHANGED <<x, y>> /\ y' = y";
+    is_refused(early, "INIT First NEXT Step", ("M.tla", 6), "cannot evaluate");
+    let fine = r#"CONSTANT A  Inv == A \in SUBSET {1} \cup {A} /\ A \notin Seq(Nat) /\ \E s \in {"a", "b"} : s = "b""#;
+    let report = check(&with_line(fine), "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A").expect(fine);
+    assert_eq!(in_words(&report), "2 states");
+}
+
+#[test]
+fn a_level_error_is_refused_also_in_an_unused_definition() {
+    for line in [
+        "U == x''",
+        "U == [](x' = x)",
+        "U == <>[Next]_x",
+        "U == [][Next]_(x')",
+        r"U == Next /\ []Init",
+        "U == ENABLED []Init",
+        r"U == \A k \in {x'} : []Init",
+        "U == {[]Init} = {}",
+        "Set(v) == v' = 1  Pass(v) == Set(v)  U == Pass(x')",
+    ] {
+        is_refused(line, "INIT Init NEXT Next", ("M.tla", 6), "level error");
+    }
+    let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
+    assert_eq!(in_words(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
+    is_refused("CONSTANT N  D == x", "INIT Init NEXT Next\nCONSTANT N <- D", ("M.cfg", 2), "not constant");
+    is_refused("D == {}", "INIT Init NEXT Next\nCONSTANT STRING <- D", ("M.cfg", 2), "STRING");
+}
+
 fn is_refused(line: &str, cfg: &str, (file, number): (&str, usize), construct: &str) {
     let checked = check(&with_line(line), cfg);
     let Err(error @ TlaError::Refused { refusal, .. }) = &checked else { panic!("{line}: {checked:?}") };

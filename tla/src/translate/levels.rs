@@ -1,0 +1,121 @@
+//! SANY's rules of levels: where primes, actions and temporal formulas may stand.
+//!
+//! TLC rejects a module that breaks one of them, also in a definition that the model does not use.
+use std::{collections::BTreeSet, iter};
+
+use super::{
+    Place, Refusal,
+    lower::Level,
+    scope::{Meaning, Names},
+    syntax::{Form, Node},
+};
+
+/// The level of an expression if all parameters are constants, and the entries of those parameters that can raise it.
+#[derive(Clone, Default)]
+pub(super) struct Leveled {
+    pub(super) level: Level,
+    pub(super) parameters: BTreeSet<usize>,
+}
+
+impl Leveled {
+    pub(super) fn of(level: Level) -> Leveled {
+        Leveled { level, parameters: BTreeSet::new() }
+    }
+
+    fn join(mut self, other: &Leveled) -> Leveled {
+        self.level = self.level.max(other.level);
+        self.parameters.extend(&other.parameters);
+        self
+    }
+}
+
+fn joined(parts: &[Leveled]) -> Leveled {
+    parts.iter().fold(Leveled::default(), Leveled::join)
+}
+
+fn refuse(at: &Place) -> Refusal {
+    at.refuse("a level error: a variable, prime or temporal operator where TLA+ allows none")
+}
+
+impl Names<'_> {
+    /// Refuses parts above this level, and holds later arguments for their parameters to it.
+    pub(super) fn limit(&mut self, at: &Place, parts: &[Leveled], most: Level) -> Result<Leveled, Refusal> {
+        let all = joined(parts);
+        for parameter in &all.parameters {
+            let entry = &mut self.entries[*parameter];
+            entry.most = entry.most.min(most);
+        }
+        if all.level > most { Err(refuse(at)) } else { Ok(all) }
+    }
+
+    pub(super) fn level_of_call(
+        &mut self,
+        at: &Place,
+        entry: usize,
+        arguments: &[Leveled],
+    ) -> Result<Leveled, Refusal> {
+        if matches!(self.entries[entry].meaning, Meaning::Standard(_)) {
+            return self.limit(at, arguments, Level::Action);
+        }
+        let (body, parameters) =
+            (self.entries[entry].leveled.clone(), self.entries[entry].parameters.clone());
+        let mut call = body.clone();
+        call.parameters.retain(|it| !parameters.contains(it));
+        if parameters.is_empty() {
+            return Ok(call.join(&joined(arguments)));
+        }
+        for (parameter, argument) in iter::zip(parameters, arguments) {
+            let most = self.entries[parameter].most;
+            self.limit(at, std::slice::from_ref(argument), most)?;
+            if body.parameters.contains(&parameter) {
+                call = call.join(argument);
+            }
+        }
+        Ok(call)
+    }
+
+    pub(super) fn level_of_builtin(
+        &mut self,
+        at: &Place,
+        sign: &str,
+        operands: &[Node],
+        parts: &[Leveled],
+    ) -> Result<Leveled, Refusal> {
+        let has = |level: Level| parts.iter().any(|part| part.level == level);
+        let level = match sign {
+            "'" | "UNCHANGED" => {
+                self.limit(at, parts, Level::State)?;
+                Level::Action
+            }
+            "ENABLED" => {
+                self.limit(at, parts, Level::Action)?;
+                Level::State
+            }
+            "[A]_v" | "<<A>>_v" | "WF_" | "SF_" => {
+                self.limit(at, &parts[..1], Level::Action)?;
+                self.limit(at, &parts[1..], Level::State)?;
+                if sign.ends_with('v') { Level::Action } else { Level::Temporal }
+            }
+            "[]" if is_written_as("[A]_v", &operands[0]) => Level::Temporal,
+            "<>" if is_written_as("<<A>>_v", &operands[0]) => Level::Temporal,
+            "[]" | "<>" | "~>" if has(Level::Action) => return Err(refuse(at)),
+            "[]" | "<>" | "~>" => Level::Temporal,
+            r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" if has(Level::Action) && has(Level::Temporal) => {
+                return Err(refuse(at));
+            }
+            r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" | "~" | "(" | "IF" | "CASE" => {
+                return Ok(joined(parts));
+            }
+            _ => return self.limit(at, parts, Level::Action),
+        };
+        Ok(Leveled::of(level))
+    }
+}
+
+fn is_written_as(sign: &str, node: &Node) -> bool {
+    match &node.form {
+        Form::Builtin("(", inner) => is_written_as(sign, &inner[0]),
+        Form::Builtin(other, _) => *other == sign,
+        _ => false,
+    }
+}
