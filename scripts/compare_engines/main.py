@@ -87,6 +87,10 @@ def mistakes(model: Model, built_in: Result, tlc: Result) -> list[str]:
     return found
 
 
+def is_unconfirmed(built_in: Result, tlc: Result) -> bool:
+    return built_in.outcome in VERDICTS and tlc.outcome not in VERDICTS
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/compare-engines", description=__doc__)
     parser.add_argument("folder", type=Path)

@@ -242,7 +242,7 @@ impl<N: Node> Driver<N> {
             Effect::Reply(caller, answer) if caller.via == self.id => {
                 return self.answer(packet, caller, &answer, wire);
             }
-            Effect::Send(to, message) if codec::rough_length(&message) > fragments::LONG => {
+            Effect::Send(to, message) if codec::rough_length(&message, fragments::LONG) > fragments::LONG => {
                 let (life, sequence, kind) = (self.life, self.sequence, message.kind().into());
                 let encode = Box::new(move || {
                     let mut payload = Vec::new();

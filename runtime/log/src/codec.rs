@@ -102,11 +102,13 @@ pub fn json_length(value: &impl Serialize) -> u64 {
     writer.json_length()
 }
 
-/// As [`json_length`], as if no text needed escapes. This takes a step for each field, and none for each byte.
-pub fn rough_length(value: &impl Serialize) -> u64 {
+/// As [`json_length`], as if no text needed escapes. This takes a step for each field, and none for each byte. Counting may
+/// stop as soon as the length exceeds `enough`.
+pub fn rough_length(value: &impl Serialize, enough: u64) -> u64 {
     let mut nothing = Vec::new();
     let mut writer = Writer::new(&mut nothing, Form::JsonLength);
     writer.counts_escapes = false;
+    writer.enough = usize::try_from(enough).unwrap_or(usize::MAX);
     let _ = value.serialize(&mut writer);
     writer.json_length()
 }

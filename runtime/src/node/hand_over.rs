@@ -12,10 +12,12 @@ use crate::{proto::Session, store::Response};
 /// The node stops after this time even if nobody has taken over.
 const PATIENCE: Duration = Duration::from_secs(2);
 
+type Answered = Result<(Session, Option<Answer<String>>), Status>;
+
 pub(super) struct HandOver {
     to: NodeId,
     until: Instant,
-    answer: oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>,
+    answer: oneshot::Receiver<Answered>,
 }
 
 impl HandOver {

@@ -26,13 +26,15 @@ pub(super) struct Writer<'a> {
     /// The last value was a text. Any other needs quotes where it is the key of a map.
     is_text: bool,
     pub(super) counts_escapes: bool,
+    /// A list ends with an error when `json_length` has passed this.
+    pub(super) enough: usize,
 }
 
 type Written = Result<(), Unfit>;
 
 impl<'a> Writer<'a> {
     pub(super) fn new(bytes: &'a mut Vec<u8>, form: Form) -> Self {
-        Writer { bytes, form, json_length: 0, is_text: false, counts_escapes: true }
+        Writer { bytes, form, json_length: 0, is_text: false, counts_escapes: true, enough: usize::MAX }
     }
 
     pub(super) fn json_length(&self) -> u64 {
@@ -447,6 +449,9 @@ impl ser::SerializeSeq for Elements<'_, '_> {
     type Ok = ();
     type Error = Unfit;
     fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Written {
+        if self.writer.json_length > self.writer.enough {
+            return Err(Unfit::new("it is long enough"));
+        }
         self.count += 1;
         value.serialize(&mut *self.writer)
     }
