@@ -87,10 +87,6 @@ def mistakes(model: Model, built_in: Result, tlc: Result) -> list[str]:
     return found
 
 
-def is_unconfirmed(built_in: Result, tlc: Result) -> bool:
-    return built_in.outcome in VERDICTS and tlc.outcome not in VERDICTS
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/compare-engines", description=__doc__)
     parser.add_argument("folder", type=Path)
@@ -109,7 +105,7 @@ def main() -> int:
         return check(model, "tla-checker", args.seconds), tlc
 
     counts: dict[str, Counter[str]] = {"built-in": Counter(), "TLC": Counter(), "either": Counter()}
-    wrong = 0
+    wrong = compared = 0
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         for model, (built_in, tlc) in zip(models, pool.map(both, models), strict=True):
             print(os.path.relpath(model.cfg, args.folder))
@@ -117,6 +113,11 @@ def main() -> int:
                 counts[name][result.outcome] += 1
                 print(f"  {name:8}  {result.outcome}  {result.detail if result.states is None else result.states}")
             counts["either"][(built_in if built_in.outcome in VERDICTS else tlc).outcome] += 1
+            if built_in.outcome in VERDICTS:
+                if tlc.outcome in VERDICTS:
+                    compared += 1
+                else:
+                    print("  UNCONFIRMED: only the built-in engine has a verdict")
             if found := mistakes(model, built_in, tlc):
                 wrong += 1
                 print(f"  WRONG: {'; '.join(found)}")
@@ -126,8 +127,8 @@ def main() -> int:
                 args.keep.write_text(json.dumps(kept))
     for name, count in counts.items():
         print(f"{name}: " + ", ".join(f"{number} {outcome}" for outcome, number in sorted(count.items())))
-    print(f"{len(models)} models, {wrong} wrong")
-    return int(wrong > 0)
+    print(f"{len(models)} models, {compared} with a verdict of both engines, {wrong} wrong")
+    return int(wrong > 0 or compared == 0)
 
 
 if __name__ == "__main__":
