@@ -173,6 +173,11 @@ pub fn a_follower_gets_a_snapshot(_: &Trial) -> Verdict {
             )
         })
     })?;
+    script::<Raft>(
+        3,
+        Settings { max_bytes_per_message: Some(40), ..compacting() },
+        the_first_chunk_comes_late,
+    )?;
     script::<Raft>(4, Settings { spares: ids(&[4]), ..compacting() }, |cluster| {
         lead(cluster)?;
         cluster.call(1, 1, Request::ChangeMembers { voters: ids(&[1, 2, 3]), learners: ids(&[4]) })?;
@@ -195,6 +200,34 @@ pub fn a_follower_gets_a_snapshot(_: &Trial) -> Verdict {
         let why = "n3 has told n2 that it has the snapshot, and must have it after a crash";
         cluster.expect(cluster.node(3).log().snapshot().is_some(), why)
     })
+}
+
+/// A copy of the first chunk arrives just before the last one. n3 may ignore it, or begin anew as in rule 2 of Figure 13.
+fn the_first_chunk_comes_late(cluster: &mut Cluster<'_>) -> Done {
+    elect(cluster, 1, &[2])?;
+    cluster.call(1, 1, put(7))?;
+    leave_n3_behind(cluster)?;
+    cluster.deliver(2, 3, CHUNK)?;
+    cluster.deliver(3, 2, "InstallSnapshotReply")?;
+    cluster.deliver_a_copy(2, 3, CHUNK)?;
+    let is_last =
+        |body: &Body<Command>| matches!(body, Body::InstallSnapshot(it) if it.end() == it.head.bytes);
+    for _ in 0..20 {
+        cluster.settle_if(|from, to| (from, to) == (3, 2))?;
+        if cluster.on_the_way(2, 3).iter().any(|message| is_last(&message.body)) {
+            break;
+        }
+        cluster.deliver_newest(2, 3, CHUNK)?;
+    }
+    cluster.settle_among(&[2, 3])?;
+    for _ in 0..4 {
+        if !has_the_write(cluster, 3) {
+            cluster.fire(2, Timer::Heartbeat)?;
+            cluster.settle_among(&[2, 3])?;
+        }
+    }
+    let why = "a late copy of the first chunk must not keep n3 from getting the whole snapshot";
+    cluster.expect(has_the_write(cluster, 3), why)
 }
 
 /// Figure 13, rule 6
