@@ -147,6 +147,18 @@ pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
             have_finished(cluster, &others, 1)
         })?;
     }
+    // One server hears of the new chain first. Its neighbour drops what it sends, so the second repair has to do all the work.
+    for order in [[1, 3], [3, 1]] {
+        of_three(|cluster| {
+            under_way(cluster, 1)?;
+            let others = take_out(cluster, 2)?;
+            for server in order {
+                cluster.deliver(MASTER, server, "Configured")?;
+                cluster.settle_among(&others)?;
+            }
+            have_finished(cluster, &others, 1)
+        })?;
+    }
     // The messages of the repair are lost, so n1 has not heard how far its new successor is when it times out.
     of_three(|cluster| {
         under_way(cluster, WAY.len())?;
@@ -160,6 +172,13 @@ pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
 
 /// A server fails, and the others hear of the new chain. Returns them.
 fn fail(cluster: &mut Cluster<'_>, failed: u32) -> Done<Vec<u32>> {
+    let others = take_out(cluster, failed)?;
+    others.iter().try_for_each(|server| cluster.deliver(MASTER, *server, "Configured"))?;
+    Ok(others)
+}
+
+/// A server fails, and the master sends the others a new chain. Returns them.
+fn take_out(cluster: &mut Cluster<'_>, failed: u32) -> Done<Vec<u32>> {
     let others: Vec<u32> = SERVERS.into_iter().filter(|server| *server != failed).collect();
     cluster.crash(failed, 0)?;
     // Between two looks, the master gets heartbeats of the others only, and takes the silent server for dead.
@@ -167,7 +186,6 @@ fn fail(cluster: &mut Cluster<'_>, failed: u32) -> Done<Vec<u32>> {
     others.iter().try_for_each(|server| cluster.deliver(*server, MASTER, "Heartbeat"))?;
     cluster.forget_messages();
     cluster.fire(MASTER, Timer::Detect)?;
-    others.iter().try_for_each(|server| cluster.deliver(MASTER, *server, "Configured"))?;
     Ok(others)
 }
 

@@ -49,6 +49,8 @@ pub const LEADER_COMPLETENESS: &[Example] = &[
     (leader(1, &[1]), follower(2, &[2], 1), true),
     (leader(3, &[1, 3]), follower(2, &[1, 2], 2), false),
     (leader(2, &[2]), follower(1, &[1, 1], 2), false),
+    // The entry was committed in term 1, and the server that knows this has voted in term 2 since.
+    (leader(2, &[2]), follower(2, &[1], 1), false),
 ];
 
 pub const STATE_MACHINE_SAFETY: &[Example] = &[
