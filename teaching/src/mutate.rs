@@ -76,7 +76,8 @@ pub fn mutate(
     }
     let holds = open == 0 && listed.is_empty();
     let counts = format!("{} mutants tried, {caught} caught, {equivalent} equivalent", tried.len());
-    let rest = format!("{} more do not compile", left_out.len());
+    let skipped = if how.uses_seeds { "" } else { "; none was judged with seeds" };
+    let rest = format!("{} more do not compile{skipped}", left_out.len());
     tell(&match holds {
         true => format!("✓ {lab}: {counts}; {rest}\n"),
         false => format!("✗ {lab}: {counts}, {open} open; {rest}. See courses/{lab}/equivalent.toml\n"),

@@ -15,11 +15,15 @@ pub(crate) struct Entry {
 }
 
 const DAMAGED: &str = "is no zip file, or is damaged";
+const ZIP64: &str = "is in the Zip64 format: unpack it first";
 
 /// Lists the files of an archive (sections 4.3.12 and 4.3.16 of PKWARE's APPNOTE).
 pub(crate) fn entries(archive: &[u8]) -> Result<Vec<Entry>, &'static str> {
     let end = archive.windows(4).rposition(|mark| mark == b"PK\x05\x06").ok_or(DAMAGED)?;
     let (count, mut at) = (number(archive, end + 10, 2)?, number(archive, end + 16, 4)?);
+    if at == u32::MAX as usize {
+        return Err(ZIP64);
+    }
     let mut entries = Vec::new();
     for _ in 0..count {
         if bytes(archive, at, 4)? != b"PK\x01\x02" {
@@ -48,7 +52,7 @@ impl Entry {
             return Err("is encrypted");
         }
         if [self.header, self.compressed].contains(&(u32::MAX as usize)) {
-            return Err("is in the Zip64 format: unpack it first");
+            return Err(ZIP64);
         }
         let header = bytes(archive, self.header, 30)?;
         let start = self.header + 30 + number(header, 26, 2)? + number(header, 28, 2)?;

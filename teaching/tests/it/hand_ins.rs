@@ -80,7 +80,11 @@ fn a_hand_in_without_one_readable_solution_is_told_why() {
     let bomb = zip(&[("solution.rs", &vec![b' '; 1 << 20])]);
     let mut damaged = zip(&[("solution.rs", SOLUTION)]);
     damaged[45] ^= 1;
-    let cases: [(Files<'_>, &str); 7] = [
+    // `zip -fz` puts this mark in place of the offset of the central directory.
+    let mut zip64 = zip(&[("solution.rs", SOLUTION)]);
+    let end = zip64.len();
+    zip64[end - 6..end - 2].fill(0xff);
+    let cases: [(Files<'_>, &str); 8] = [
         (&[], "there is no file src/solution.rs"),
         (&[("paxos.rar", OTHER)], "there is no file src/solution.rs; found: paxos.rar"),
         (&[("paxos.zip", OTHER)], "there is no file src/solution.rs; found: paxos.zip is no zip file"),
@@ -91,6 +95,7 @@ fn a_hand_in_without_one_readable_solution_is_told_why() {
         (&[("solution.rs", b"// Gr\xf6\xdfe")], "solution.rs is not UTF-8"),
         (&[("a.zip", &bomb)], "a.zip/solution.rs is larger than 256 KiB"),
         (&[("a.zip", &damaged)], "a.zip/solution.rs is damaged"),
+        (&[("a.zip", &zip64)], "a.zip is in the Zip64 format: unpack it first"),
     ];
     let ping = ping();
     for (files, why) in cases {
