@@ -7,7 +7,7 @@
 //! 2. The server has no copy of this epoch yet. So it has acknowledged nothing, and no tail has handed over to it.
 //!
 //! Where either does not hold, the state goes in one message.
-use alloc::{boxed::Box, sync::Arc, vec::Vec};
+use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, Effects, NodeId, Replicated, StateMachine, fill_piece};
@@ -38,25 +38,26 @@ pub struct StatePiece<S: StateMachine> {
 pub(crate) struct Transfer<S: StateMachine> {
     frozen: Replicated<S>,
     entries: Arc<[Entry<S::Command>]>,
-    /// The piece that awaits its receipt, and the last command and client up to its end.
+    /// The piece that awaits its receipt.
     piece: Arc<StatePiece<S>>,
-    after: (Option<S::Command>, Option<ClientId>),
+    /// The last command and client before each piece, up to the piece after the furthest one that was cut.
+    starts: Vec<(Option<S::Command>, Option<ClientId>)>,
 }
 
 impl<S: StateMachine> Transfer<S> {
-    /// Cuts the first piece, or the one after the present one.
+    /// Cuts a piece whose start is known.
     fn cut(&mut self, number: u64) {
-        if number == 0 {
-            self.after = (None, None);
-        }
-        let (command, client) = self.after.clone();
+        let (command, client) = self.starts[number as usize].clone();
         let (commands, _) =
             fill_piece(self.frozen.state_machine().commands_after(command.as_ref()), PIECE_BYTES);
         let sessions =
             self.frozen.sessions_after(client).map(|(client, call, output)| (client, call, output.clone()));
         let (sessions, _) = fill_piece(sessions, PIECE_BYTES);
-        self.after = (commands.last().cloned().or(command), sessions.last().map(|it| it.0).or(client));
+        let end = (commands.last().cloned().or(command), sessions.last().map(|it| it.0).or(client));
         let entries = (commands.is_empty() && sessions.is_empty()).then(|| self.entries.clone());
+        if entries.is_none() && number + 1 == self.starts.len() as u64 {
+            self.starts.push(end);
+        }
         self.piece = Arc::new(StatePiece { index: self.piece.index, number, commands, sessions, entries });
     }
 }
@@ -79,7 +80,7 @@ impl<S: StateMachine> Chain<S> {
                 entries: None,
             };
             let (frozen, entries) = (self.replicated().clone(), self.sent().cloned().collect());
-            Box::new(Transfer { frozen, entries, piece: Arc::new(none), after: (None, None) })
+            Box::new(Transfer { frozen, entries, piece: Arc::new(none), starts: vec![(None, None)] })
         });
         if transfer.piece.number == 0 {
             transfer.cut(0);
@@ -88,18 +89,18 @@ impl<S: StateMachine> Chain<S> {
         self.transfer = Some(transfer);
     }
 
-    /// A server that has no piece has restarted, and the transfer begins again. If that word was a late one, the server passes over the
-    /// pieces that it has.
+    /// Sends the piece that the receipt asks for. That may be any earlier piece, because a server that restarts begins again, and late
+    /// pieces may take it some way. If the receipt itself was late, the next one corrects it.
     pub(crate) fn on_received(&mut self, from: NodeId, index: Index, pieces: u64, out: &mut Effects<Self>) {
         let is_joining = self.configuration.is_joining(from);
         let Some(transfer) = self.transfer.as_mut().filter(|it| is_joining && it.piece.index == index) else {
             return;
         };
-        match transfer.piece.number {
-            sent if pieces > sent && transfer.piece.entries.is_none() => transfer.cut(sent + 1),
-            1.. if pieces == 0 => transfer.cut(0),
-            _ => return,
+        let wanted = pieces.min(transfer.starts.len() as u64 - 1);
+        if wanted == transfer.piece.number {
+            return;
         }
+        transfer.cut(wanted);
         let piece = transfer.piece.clone();
         self.link.moved = true;
         self.send(from, Body::Piece(piece), out);

@@ -72,6 +72,28 @@ fn a_transfer_survives_losses_copies_and_restarts() {
     }
 }
 
+/// n2 then has one piece, while n1 waits for the receipt of the fourth.
+#[test]
+fn a_late_first_piece_after_a_restart_does_not_stall_the_transfer() {
+    let mut cluster = joining(1);
+    deliver_pieces(&mut cluster, 1);
+    let first = cluster.records(2).iter().find_map(|record| match record {
+        Record::Piece(piece) => Some(piece.clone()),
+        _ => None,
+    });
+    deliver_pieces(&mut cluster, 3);
+    cluster.deliver_link(2, 1);
+    cluster.network.retain(|it| matches!(it.message.body, Body::Piece(_)));
+    assert!(!cluster.network.is_empty());
+    for it in &mut cluster.network {
+        it.message.body = Body::Piece(first.clone().expect("a piece has arrived"));
+    }
+    cluster.crash(2);
+    cluster.restart(2);
+    check_joins(&mut cluster);
+    assert_eq!(pieces(&cluster), 3 + 8);
+}
+
 /// The master may yet go back to n2, which was in the last chain that answered.
 #[test]
 fn a_server_keeps_its_state_while_the_chain_is_too_short_to_answer() {
