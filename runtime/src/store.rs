@@ -3,7 +3,7 @@
 //! Any algorithm whose requests read so gets the typed API, with the store's commands either bare or inside `{"Command":…}`. Any
 //! other one refuses them, and has the service `Calls`.
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tonic::Status;
 
 mod reason;
@@ -64,6 +64,54 @@ pub(crate) fn needs_names(json: &str) -> bool {
     let json: Json = serde_json::from_str(json).unwrap_or_default();
     let command = json.get("Command").unwrap_or(&json);
     command.get("named").or(command.get("list")).is_some()
+}
+
+/// The writes by number that can grow the store.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum ByNumber {
+    Put {
+        key: u64,
+        value: Json,
+    },
+    Append {
+        key: u64,
+        text: Json,
+    },
+    Cas {
+        key: u64,
+        from: Json,
+        to: Json,
+    },
+    Load {
+        key: u64,
+        value: Json,
+        #[serde(rename = "name")]
+        _name: Option<String>,
+    },
+    #[serde(rename = "Command")]
+    Wrapped(Box<ByNumber>),
+}
+
+impl ByNumber {
+    fn named(self) -> Option<Json> {
+        let (key, op) = match self {
+            ByNumber::Wrapped(write) => return write.named().map(|named| json!({ "Command": named })),
+            ByNumber::Put { key, value } | ByNumber::Load { key, value, .. } => {
+                (key, json!({ "put": value }))
+            }
+            ByNumber::Append { key, text } => (key, json!({ "append": text })),
+            ByNumber::Cas { from: Json::Null, .. } => return None,
+            ByNumber::Cas { key, from, to } => (key, json!({ "cas": { "from": from, "to": to } })),
+        };
+        (key < 1 << 63).then(|| json!({ "named": { "name": key.to_string(), "op": op } }))
+    }
+}
+
+/// Turns a write by number into the same write by name, which the store's limits always bind. The store cannot bind the first form,
+/// because old logs hold it. A key from 2⁶³ on has no such form: its digits name another key.
+pub(crate) fn limited(json: &str) -> Option<String> {
+    serde_json::from_str::<ByNumber>(json).ok()?.named().map(|named| named.to_string())
 }
 
 /// Says whether this is the store's answer to a read.
@@ -206,6 +254,29 @@ mod tests {
         }
         for json in [r#"{"get":{"key":1}}"#, r#""list""#, "{"] {
             assert!(!needs_names(json), "{json}");
+        }
+    }
+
+    #[test]
+    fn a_write_by_number_becomes_the_same_write_by_name() {
+        let read = |call: &str| limited(call).and_then(|text| serde_json::from_str::<Json>(&text).ok());
+        for (call, op) in [
+            (r#"{"put":{"key":17,"value":1}}"#, json!({ "put": 1 })),
+            (r#"{"put":[17,"a"]}"#, json!({ "put": "a" })),
+            (r#"{"load":{"key":17,"value":1}}"#, json!({ "put": 1 })),
+            (r#"{"append":{"key":17,"text":"a"}}"#, json!({ "append": "a" })),
+            (r#"{"cas":{"key":17,"from":1,"to":2}}"#, json!({ "cas": { "from": 1, "to": 2 } })),
+        ] {
+            let named = json!({ "named": { "name": "17", "op": op } });
+            assert_eq!(read(&format!(r#"{{"Command":{call}}}"#)), Some(json!({ "Command": named })));
+            assert_eq!(read(call), Some(named));
+        }
+        for call in [
+            r#"{"get":{"key":17}}"#,
+            r#"{"cas":{"key":17,"from":null,"to":2}}"#,
+            r#"{"put":{"key":9223372036854775808,"value":1}}"#,
+        ] {
+            assert_eq!(limited(call), None, "{call}");
         }
     }
 

@@ -311,12 +311,18 @@ impl Calls for Services {
 
     async fn call(&self, request: Request<proto::CallRequest>) -> Answered<proto::CallResponse> {
         let proto::CallRequest { json, session } = request.get_ref();
-        if let Err(not_upgraded) = self.check_upgraded().await
-            && store::needs_names(json)
+        let limited = match self.check_upgraded().await {
+            Ok(()) => store::limited(json),
+            Err(not_upgraded) if store::needs_names(json) => return Err(not_upgraded),
+            Err(_) => None,
+        };
+        let is_rewritten = limited.is_some();
+        let mut answer = self.json(*session, parent(&request), limited.unwrap_or_else(|| json.clone())).await;
+        if is_rewritten
+            && matches!(&answer, Err(Unanswered::Failed(it)) if it.message().starts_with("this is no request"))
         {
-            return Err(not_upgraded);
+            answer = self.json(*session, parent(&request), json.clone()).await;
         }
-        let answer = self.json(*session, parent(&request), json.clone()).await;
         self.or_forward(answer.map(|json| proto::CallResponse { json }), "/synod.v1.Calls/Call", request)
             .await
     }
