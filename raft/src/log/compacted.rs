@@ -42,6 +42,9 @@ impl<C> Default for Pieces<C> {
 /// A checkpoint holds about so many bytes of entries in one record.
 const RECORD_BYTES: usize = 1 << 20;
 
+/// A compacted log reserves room for at most so many entries, so that a log that was long once gives its memory back.
+const MOST_RESERVED_ENTRIES: usize = 1 << 16;
+
 impl<C: Data> Log<C> {
     /// Keeps the snapshot and drops the entries up to `base`; all entries, if the snapshot does not end in one of them.
     pub(crate) fn compact(&mut self, snapshot: &Snapshot, base: Index) -> Garbage {
@@ -51,7 +54,9 @@ impl<C: Data> Log<C> {
             (dropped, self.base) = (mem::take(&mut self.entries), snapshot.head.last);
         } else if base > self.base() && base <= index {
             let base = self.up_to(base);
-            let staying = self.entries.split_off(self.count_up_to(base.last_log_index));
+            // The log will soon be as long again, and growing there step by step would copy it several times.
+            let mut staying = Vec::with_capacity(self.entries.capacity().min(MOST_RESERVED_ENTRIES));
+            staying.extend(self.entries.drain(self.count_up_to(base.last_log_index)..));
             (dropped, self.base) = (mem::replace(&mut self.entries, staying), base);
         }
         let Compacted { chunks, changes, .. } = &mut self.compacted;
