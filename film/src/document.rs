@@ -159,8 +159,9 @@ pub(crate) fn document(
     let mut at = head.at;
     let mut rows = Vec::with_capacity(steps.len());
     for step in steps {
-        rows.push(cut.step(step, step.at - at));
-        at = step.at;
+        rows.push(cut.step(step, step.at.saturating_sub(at)));
+        // In an edited trace, time may go back.
+        at = at.max(step.at);
     }
     // In runs without a network, some packets are in no step: answers, which reach the client at once, and messages that never arrive.
     for (place, packet) in (0..).zip(&recording.packets) {

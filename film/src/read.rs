@@ -16,9 +16,6 @@ use crate::{
     untimed,
 };
 
-/// The simulator runs no larger cluster, and each node has a lane.
-const MOST_NODES: u32 = 1_000;
-
 /// A trace of which some lines were read.
 #[derive(Debug, Default)]
 pub(crate) struct Reading {
@@ -49,13 +46,6 @@ impl Reading {
         let line = self.lines;
         let Some((_, recording)) = &mut self.begun else {
             let header = Reader::new(text)?.header().clone();
-            if header.nodes > MOST_NODES {
-                let why = format!(
-                    "it says that there are {} nodes, and there are {MOST_NODES} at most",
-                    header.nodes
-                );
-                return Err(TraceFileError::NoHeader { why });
-            }
             let recording = Recording::new(header.nodes);
             self.interpreter = self.find_interpreter.and_then(|find| find(&header));
             self.begun = Some((header, recording));
@@ -73,7 +63,7 @@ impl Reading {
         if step.number != self.expected {
             return Err(TraceFileError::Gap { line, found: step.number, expected: self.expected });
         }
-        self.expected += 1;
+        self.expected = self.expected.saturating_add(1);
         // Other steps are not interpreted: they happen between nodes, or say nothing new to an algorithm.
         let is_of_node = matches!(
             step.what,
@@ -117,7 +107,7 @@ impl Reading {
     fn leave_out(&mut self, LeftOut { left_out, up, faults }: &LeftOut<'_>) {
         let Some((_, recording)) = &mut self.begun else { return };
         recording.leave_out(self.expected, *left_out);
-        self.expected += left_out;
+        self.expected = self.expected.saturating_add(*left_out);
         self.has_gap = true;
         for fault in faults {
             recording.announced_meanwhile(fault);

@@ -176,7 +176,7 @@ impl Recording {
     /// How many steps the run had, with those that were not recorded.
     pub(crate) fn length(&self) -> u64 {
         let gaps = self.steps.iter().filter(|step| step.kind == Kind::Gap);
-        self.count(0..self.steps.len()) + gaps.map(|step| step.detail).sum::<u64>()
+        gaps.map(|step| step.detail).fold(self.count(0..self.steps.len()), u64::saturating_add)
     }
 
     pub(crate) fn leave_out(&mut self, from: u64, count: u64) {
@@ -321,7 +321,8 @@ impl Recording {
         let middle = times.len() / 2;
         let usual = *times.select_nth_unstable(middle).1;
         for place in 0..self.packets.len() {
-            let is_late = self.travelled(&self.packets[place]).is_some_and(|time| time > 4 * usual);
+            let is_late =
+                self.travelled(&self.packets[place]).is_some_and(|time| time > usual.saturating_mul(4));
             if is_late {
                 self.packets[place].delivery = Delivery::Late;
             }

@@ -151,7 +151,7 @@ impl<'a> Picture<'a> {
         let (mut place, mut last) = (MARGIN, steps.first().map_or(0, |step| step.at));
         let x = steps.iter().map(|step| {
             if is_telling(step.kind) {
-                let pause = (step.at - last) as f64;
+                let pause = step.at.saturating_sub(last) as f64;
                 place += STEP * (0.5 + 0.25 * (1.0 + pause / 1e5).log10());
                 last = step.at;
             }

@@ -181,6 +181,9 @@ impl<W: Write> Writer<W> {
     }
 }
 
+/// The simulator runs no larger cluster, and readers reserve memory for each node.
+const MOST_NODES: u32 = 1_000;
+
 /// A trace file of which the header has been read: it says of which algorithm the steps are.
 #[derive(Debug)]
 pub struct Reader<R> {
@@ -202,8 +205,13 @@ impl<R: BufRead> Reader<R> {
             Ok(found) => return Err(TraceFileError::OtherSchema { found }),
             Err(why) => return Err(TraceFileError::NoHeader { why: why.to_string() }),
         }
-        let header =
+        let header: Header =
             serde_json::from_slice(line).map_err(|why| TraceFileError::NoHeader { why: why.to_string() })?;
+        if header.nodes > MOST_NODES {
+            let why =
+                format!("it says that there are {} nodes, and there are {MOST_NODES} at most", header.nodes);
+            return Err(TraceFileError::NoHeader { why });
+        }
         Ok(Reader { header, lines })
     }
 

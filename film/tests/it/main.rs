@@ -1,4 +1,5 @@
 //! What a film has, and what it says of files that are no trace.
+mod edited;
 mod rows;
 mod snapshots;
 

@@ -131,3 +131,11 @@ fn a_writer_that_fails_is_an_error() {
     let error = record(1).iter().find_map(|step| writer.step(step).err()).expect("there is no more room");
     assert!(matches!(error, TraceFileError::Write(_)), "{error:?}");
 }
+
+/// With this header, `synod conform` made a configuration of four billion nodes.
+#[test]
+fn a_header_with_more_nodes_than_any_run_is_refused() {
+    let header = r#"{"schema":"synod.trace/1","algorithm":"3pc","seed":1,"nodes":4294967295,"config":null}"#;
+    let error = Reader::new(header.as_bytes()).expect_err("no run has so many");
+    assert!(error.to_string().contains("there are 1000 at most"), "{error}");
+}
