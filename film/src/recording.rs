@@ -357,7 +357,7 @@ impl Recording {
                 }
                 Effect::Persist(record) => {
                     let written = step.lane.and_then(|lane| self.written.get_mut(lane as usize)?.as_mut());
-                    written.into_iter().for_each(|written| *written += 1);
+                    written.into_iter().for_each(|written| *written = written.saturating_add(1));
                     ("writes", record)
                 }
                 Effect::SetTimer(timer, _) => ("sets", timer),

@@ -24,7 +24,7 @@ pub struct Report {
     pub checks_deadlock: bool,
     /// If a liveness property is violated, the counterexample repeats for ever from the state with this number. The first has 1.
     pub repeats_from: Option<usize>,
-    /// TLC's warnings about the model.
+    /// Warnings about the model, such as TLC's.
     pub warnings: Vec<String>,
 }
 
@@ -90,6 +90,7 @@ impl Module {
     /// The built-in engine refuses the module and TLC is not there or not asked for, or TLC finds a mistake in the module.
     pub fn check(&self, engine: Option<Engine>) -> Result<Report, TlaError> {
         let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
+        let warning = self.pluscal_warning()?;
         let by_tlc = || tlc::check(self, checks_deadlock);
         let mut report = match engine {
             Some(Engine::Tlc) => by_tlc()?,
@@ -117,7 +118,25 @@ impl Module {
             }
             report.outcome.depth = violation.story.len() as u64;
         }
+        report.warnings.extend(warning);
         Ok(Report { checks_deadlock, ..report })
+    }
+
+    /// Both engines read only the translation of a PlusCal algorithm, so a verdict says nothing about later edits of the algorithm.
+    fn pluscal_warning(&self) -> Result<Option<String>, TlaError> {
+        let text = fs::read(&self.tla).map(|bytes| cfg::plain(&bytes)).unwrap_or_default();
+        if !["--algorithm", "--fair algorithm"].iter().any(|start| text.contains(start)) {
+            return Ok(None);
+        }
+        let translate = format!("`java -cp tla2tools.jar pcal.trans -nocfg {}`", self.tla.display());
+        // A module may keep an algorithm as a comment on a spec that was written by hand.
+        if !["BEGIN TRANSLATION", "VARIABLE", "INSTANCE"].iter().any(|word| text.contains(word)) {
+            let why = format!("its PlusCal algorithm has no translation; run {translate}");
+            return Err(TlaError::BadModule { path: self.tla.clone(), why });
+        }
+        Ok(Some(format!(
+            "the TLA+ was checked, and not the PlusCal algorithm; after each edit of that, run {translate}"
+        )))
     }
 
     pub(crate) fn cfg_text(&self) -> Result<String, TlaError> {

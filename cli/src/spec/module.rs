@@ -66,7 +66,7 @@ fn print(name: &str, report: &Report, seconds: f32) {
         Some(from) => println!("  and so on for ever, from state {from}"),
         None if violation.property.as_deref() == Some(Violation::DEADLOCK) => {
             println!(
-                "  deadlock: no action is enabled. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg"
+                "  deadlock: no action is enabled. Look for a wrong guard or a missing prime. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg"
             );
         }
         None => {}

@@ -242,7 +242,7 @@ fn a_recorded_torture_makes_a_film_and_conforms() {
         let trace = fs::read_to_string(folder.join("run/trace.jsonl")).expect("it is merged");
         fs::write(folder.join("listing.jsonl"), trace.replace("{\"get\":{", "{\"list\":{")).expect("written");
         let output = synod(&folder, "conform listing.jsonl");
-        assert!(output.status.code() == Some(2) && stderr(&output).contains("lists keys"), "{output:?}");
+        assert!(output.status.code() == Some(10) && stderr(&output).contains("lists keys"), "{output:?}");
     }
 }
 

@@ -88,3 +88,17 @@ fn a_folder_with_expectations_is_read_as_tlc_reads_it() {
         stdout(&output)
     );
 }
+
+#[test]
+fn a_pluscal_algorithm_needs_a_translation_and_only_that_is_checked() {
+    let here = folder("spec-pluscal");
+    fs::write(here.join("A.cfg"), "INIT Init NEXT Next").expect("it is written");
+    let translation = "\\* BEGIN TRANSLATION\nVARIABLE x\nInit == x = 0\nNext == x' = 0\n";
+    for (translation, code, said) in [("", 2, "has no translation"), (translation, 0, "not the PlusCal")] {
+        let text =
+            format!("---- MODULE A ----\n(* --algorithm A begin skip; end algorithm *)\n{translation}====\n");
+        fs::write(here.join("A.tla"), text).expect("it is written");
+        let output = synod(&here, "spec A.tla");
+        assert!(output.status.code() == Some(code) && stderr(&output).contains(said), "{output:?}");
+    }
+}

@@ -19,3 +19,10 @@ fn gaps_may_have_any_length() {
     let film = film(&(trace(&[(node(1), booted("follower"))]) + &gap + &gap));
     assert_eq!(film.write(&mut Vec::new()).expect("memory takes all").of, u64::MAX);
 }
+
+#[test]
+fn a_node_may_boot_with_any_number_of_records() {
+    let steps = [(node(1), booted("follower")), (node(1), ticks("leader", json!([{ "Persist": 1 }])))];
+    let film = film(&trace(&steps).replace("\"records\":0", &format!("\"records\":{}", u64::MAX)));
+    assert_eq!(film.last_step(), Some(1));
+}
