@@ -47,6 +47,7 @@ Examples:
   synod kv get colour
   synod kv cas lock --absent me       sets it only if it holds nothing
   synod kv list users/                prints the keys that begin with users/
+  synod kv put -- -key -value         `--` ends the options
   synod kv get colour --node 2        asks n2, and no other node";
 
 #[derive(Debug, Args)]
@@ -64,7 +65,7 @@ pub(crate) struct KvArgs {
 
 #[derive(Debug, Subcommand)]
 enum Kv {
-    /// Print what the key holds
+    /// Print what the key holds, and a newline
     Get { key: String },
     /// Have the key hold the value; without one, all of stdin
     #[command(allow_negative_numbers = true)]
@@ -211,8 +212,13 @@ fn make(mut client: Client, operation: &Operation, patience: Duration) -> Result
             return Ok(Exit::Violated);
         }
     };
-    println!("{text}");
-    Ok(Exit::Holds)
+    // `anstream` would strip control characters and escape sequences from a value.
+    match writeln!(io::stdout(), "{text}") {
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+            Err(Failure::environment(anyhow!("stdout: {error}")))
+        }
+        _ => Ok(Exit::Holds),
+    }
 }
 
 const ADMIN_EXAMPLES: &str = "\

@@ -72,8 +72,8 @@ fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
         let names: Vec<_> = RESTORABLE.iter().map(|it| it.name).collect();
         let names = if names.is_empty() { "no algorithm".to_owned() } else { names.join(", ") };
         Failure::usage(anyhow!(
-            "a cluster of {} cannot be backed up or restored. That needs the replicated key-value store, which this program has for \
-             {names}",
+            "a cluster of {} cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for \
+             {names}. A build with the feature `algorithms` has it for Multi-Paxos and chains too",
             algorithm.escape_debug()
         ))
     })
