@@ -116,6 +116,8 @@ impl<S: StateMachine> Chain<S> {
 /// The side of the server that joins.
 impl<S: StateMachine> Chain<S> {
     /// A tail that has restarted sends a later state, which takes the place of the pieces so far.
+    ///
+    /// Spec: ChainReplication!HandleState · §3.5
     pub(crate) fn on_piece(&mut self, from: NodeId, piece: &Arc<StatePiece<S>>, out: &mut Effects<Self>) {
         let (index, updates) = (piece.index, piece.entries.as_ref().map_or(0, |entries| entries.len()));
         let is_for_me = self.configuration.is_joining(self.id) && self.configuration.is_tail(from);

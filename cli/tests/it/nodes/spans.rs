@@ -7,7 +7,7 @@ use std::{
     process::{Child, Command, Stdio},
     sync::{Arc, Mutex},
     thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use serde_json::Value as Json;
@@ -49,10 +49,11 @@ fn attribute(group: &Json, key: &str) -> String {
 
 /// Waits a minute at most.
 fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T {
-    for _ in 0..1_200 {
+    let began = Instant::now();
+    while began.elapsed() < Duration::from_secs(60) {
         match get() {
             Some(found) => return found,
-            None => thread::sleep(Duration::from_millis(50)),
+            None => thread::yield_now(),
         }
     }
     panic!("not seen: {what}");
