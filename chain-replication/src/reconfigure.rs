@@ -143,6 +143,8 @@ impl<S: StateMachine> Chain<S> {
     }
 
     /// The server that joins is sent the state as it is now. From here on the tail keeps updates for it.
+    ///
+    /// Spec: ChainReplication!SendState · §3.5
     pub(crate) fn begin_to_catch_up(&mut self, joining: NodeId, out: &mut Effects<Self>) {
         self.link.catch_up = Some(CatchUp { up_to: self.last(), lacked: None });
         out.note(ChainEvent::SentState { epoch: self.epoch(), to: joining, index: self.last() });
