@@ -1,4 +1,4 @@
-//! What clients ask of the store, and what it answers.
+//! The commands of the store, and its answers.
 //!
 //! Logs know a variant by its position, so new variants go at the end.
 use alloc::{boxed::Box, string::String, sync::Arc, vec::Vec};
@@ -11,7 +11,7 @@ use crate::Name;
 /// A key. Workloads count them from 0, and each [`Name`] stands for one.
 pub type Key = u64;
 
-/// What a key holds.
+/// The value of a key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Value {
@@ -28,7 +28,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// What a client can ask for.
+/// A client's request to the store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Command {
@@ -78,7 +78,7 @@ pub enum Command {
     },
 }
 
-/// What [`Command::Named`] does to its key.
+/// The operation of a [`Command::Named`] on its key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Op {
@@ -136,7 +136,7 @@ impl fmt::Display for Command {
     }
 }
 
-/// What the store answers.
+/// The store's answer to a [`Command`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Output {

@@ -101,7 +101,7 @@ impl Store {
     pub const MOST_BYTES: u64 = 2 << 30;
     /// No append takes a value past this length. gRPC's clients refuse an answer of more than 4 MiB.
     pub const MOST_VALUE_BYTES: u64 = 4_000_000;
-    /// What a key counts in addition to its name and value: about the memory that the store needs for it.
+    /// Each key counts this many bytes in addition to its name and value, which is about its overhead in memory.
     pub const BYTES_PER_KEY: u64 = 160;
 
     pub fn get(&self, key: Key) -> Option<&Value> {

@@ -53,7 +53,7 @@ pub trait Conforms: Simulated {
         vec![("Server", json!(names(nodes)))]
     }
 
-    /// The same for a spec whose constants also depend on the run, such as on the keys that it uses.
+    /// The constants of a trace spec that also depend on the run, such as on the keys that it uses.
     fn constants_of_run(
         config: &ConfigOf<Self>,
         nodes: u32,

@@ -1,4 +1,4 @@
-//! A large state reaches the server that joins in pieces, whatever is lost on the way and whoever restarts.
+//! A large state reaches a joining server in pieces, despite lost messages and restarts.
 use synod_chain_replication::{Body, Config, Record, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::weight;

@@ -83,7 +83,7 @@ enum Kv {
     )]
     Cas {
         key: String,
-        /// What the key must hold; left out with --absent
+        /// The value that the key must hold; left out with --absent
         expected: String,
         value: Option<String>,
         /// Expect the key to hold nothing
@@ -123,10 +123,10 @@ pub(super) fn kv(KvArgs { operation, at, reach }: KvArgs) -> Result<Exit, Failur
     make(at.client(&reach.config.read()?)?, &operation, reach.timeout)
 }
 
-fn list(mut client: Client, prefix: &str, as_json: bool, patience: Duration) -> Result<Exit, Failure> {
+fn list(mut client: Client, prefix: &str, as_json: bool, timeout: Duration) -> Result<Exit, Failure> {
     let mut after = None;
     let unnamed = loop {
-        let mut page = client.list(prefix, after.as_deref(), patience).map_err(failure)?;
+        let mut page = client.list(prefix, after.as_deref(), timeout).map_err(failure)?;
         let line = |key: &String| if as_json { format!("{}\n", json!(key)) } else { format!("{key}\n") };
         match io::stdout().write_all(page.keys.iter().map(line).collect::<String>().as_bytes()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(Exit::Holds),
@@ -195,8 +195,8 @@ fn failure(error: CallError) -> Failure {
     }
 }
 
-fn make(mut client: Client, operation: &Operation, patience: Duration) -> Result<Exit, Failure> {
-    let text = match client.call(operation, patience).map_err(failure)? {
+fn make(mut client: Client, operation: &Operation, timeout: Duration) -> Result<Exit, Failure> {
+    let text = match client.call(operation, timeout).map_err(failure)? {
         Outcome::Done | Outcome::Set(true) => "OK".to_owned(),
         Outcome::Value(Some(text)) | Outcome::Json(text) => text,
         Outcome::Value(None) => {

@@ -51,9 +51,9 @@ pub(super) enum Task {
     },
 }
 
-pub(super) fn carry_out(task: &Task, config: &ConfigArg, patience: Duration) -> Result<Exit, Failure> {
+pub(super) fn carry_out(task: &Task, config: &ConfigArg, timeout: Duration) -> Result<Exit, Failure> {
     match task {
-        Task::Backup { file } => take(&config.read()?, file, patience)?,
+        Task::Backup { file } => take(&config.read()?, file, timeout)?,
         Task::Restore { source: path, check: true, .. } => {
             let source = Source::open(path)?;
             salvage(&source, path, restorable(&source.identity.algorithm)?)?;
@@ -79,14 +79,14 @@ fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
     })
 }
 
-fn take(config: &Config, file: &Path, patience: Duration) -> Result<(), Failure> {
-    let algorithm = config.algorithm.clone().map_or_else(|| ask_for_algorithm(config, patience), Ok)?;
-    let (id, bytes) = backup::take(config, &(restorable(&algorithm)?.read)(), file, patience)?;
+fn take(config: &Config, file: &Path, timeout: Duration) -> Result<(), Failure> {
+    let algorithm = config.algorithm.clone().map_or_else(|| ask_for_algorithm(config, timeout), Ok)?;
+    let (id, bytes) = backup::take(config, &(restorable(&algorithm)?.read)(), file, timeout)?;
     println!("{} has a backup of {}: {} from {id}", file.display(), config.name, ByteSize(bytes));
     Ok(())
 }
 
-fn ask_for_algorithm(config: &Config, patience: Duration) -> Result<String, Failure> {
+fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<String, Failure> {
     let (client, began) = (Client::new(config)?, std::time::Instant::now());
     loop {
         let statuses = client.statuses();
@@ -102,7 +102,7 @@ fn ask_for_algorithm(config: &Config, patience: Duration) -> Result<String, Fail
         if whys.iter().all(|why| Client::is_of_another_cluster(why)) {
             return Err(Failure::usage(error));
         }
-        if began.elapsed() > patience {
+        if began.elapsed() > timeout {
             return Err(Failure::environment(error));
         }
         std::thread::sleep(Duration::from_millis(100));

@@ -101,7 +101,7 @@ struct Campaign {
     began: u64,
     /// The first step, in the trace that has the messages.
     step: Context,
-    /// What the node asks for now: `pre-vote`, and then `vote`.
+    /// The current phase of the campaign: `pre-vote`, and then `vote`.
     question: &'static str,
     /// What the node stood for, if it got so far: `term 4`.
     election: Option<String>,
