@@ -10,7 +10,9 @@ use crate::{Error, Lab, Result, error::read};
 /// Texts by their paths, which have forward slashes.
 pub(crate) type Files = BTreeMap<String, String>;
 
-/// A folder with Synod's crates and `courses/`.
+const COURSES: &str = "teaching/courses";
+
+/// A folder with Synod's crates and `teaching/courses/`.
 #[derive(Clone, Debug)]
 pub struct Checkout {
     root: PathBuf,
@@ -24,10 +26,10 @@ impl Checkout {
     pub fn open(folder: Option<&Path>) -> Result<Checkout> {
         let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let root = folder.unwrap_or(&built_from).canonicalize().ok();
-        match (root.filter(|root| root.join("courses").is_dir() && root.join("teaching").is_dir()), folder) {
+        match (root.filter(|root| root.join(COURSES).is_dir()), folder) {
             (Some(root), _) => Ok(Checkout { root }),
             (None, Some(folder)) => Err(Error::Usage(format!(
-                "--path {}: there is no checkout of Synod, which has the folders courses and teaching",
+                "--path {}: there is no checkout of Synod, which has the folder {COURSES}",
                 folder.display()
             ))),
             (None, None) => Err(Error::Usage(
@@ -59,12 +61,12 @@ impl Checkout {
         if !names.iter().any(|known| known == name) {
             return Err(Error::Usage(format!("there is no lab {name:?}; the labs are {}", names.join(", "))));
         }
-        Lab::parse(name, &self.read(&format!("courses/{name}/lab.toml"))?)
+        Lab::parse(name, &self.read(&format!("teaching/courses/{name}/lab.toml"))?)
     }
 
     fn names(&self) -> Result<Vec<String>> {
-        let mut names = self.entries("courses")?;
-        names.retain(|name| self.root.join("courses").join(name).join("lab.toml").is_file());
+        let mut names = self.entries(COURSES)?;
+        names.retain(|name| self.root.join(COURSES).join(name).join("lab.toml").is_file());
         Ok(names)
     }
 

@@ -14,7 +14,7 @@ pub enum Error {
     #[error("{0}")]
     Usage(String),
     /// A lab's description does not fit the reference. Its author has to mend it.
-    #[error("courses/{lab}/lab.toml: {why}")]
+    #[error("teaching/courses/{lab}/lab.toml: {why}")]
     Lab { lab: String, why: String },
     /// A file cannot be read or written, or a program cannot be started.
     #[error("{}: {source}", path.display())]

@@ -1,4 +1,4 @@
-//! What `courses/NAME/lab.toml` says. `courses/README.md` explains each key.
+//! What `teaching/courses/NAME/lab.toml` says. `teaching/courses/README.md` explains each key.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;

@@ -1,6 +1,6 @@
 //! Cuts course labs out of Synod's algorithms, and grades them: the verb `synod lab`.
 //!
-//! A [`Lab`] is a folder of `courses/` in a [`Checkout`]. [`Project`] cuts it: it copies the crates that the lab names, replaces the
+//! A [`Lab`] is a folder of `teaching/courses/` in a [`Checkout`]. [`Project`] cuts it: it copies the crates that the lab names, replaces the
 //! bodies of the student's functions by calls through a pointer, and writes those functions to `src/solution.rs`. A [`Desk`] builds a
 //! [`Submission`] in a fresh project and gives it a [`Grade`]. [`check()`] holds a lab to its own solution and mistakes.
 //!

@@ -30,7 +30,7 @@ impl Given {
             let (name, sources) = (format!("synod-{short}"), format!("{folder}/src"));
             all.push(Given { name, sources, folder: format!("given/{short}"), dependencies });
         }
-        let sources = format!("courses/{}/reference", lab.name);
+        let sources = format!("teaching/courses/{}/reference", lab.name);
         if checkout.root().join(&sources).is_dir() {
             let dependencies = of_the_workspace(common(lab, &all).chain(["serde"]));
             all.push(Given {

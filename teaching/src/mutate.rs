@@ -80,7 +80,9 @@ pub fn mutate(
     let rest = format!("{} more do not compile{skipped}", left_out.len());
     tell(&match holds {
         true => format!("✓ {lab}: {counts}; {rest}\n"),
-        false => format!("✗ {lab}: {counts}, {open} open; {rest}. See courses/{lab}/equivalent.toml\n"),
+        false => {
+            format!("✗ {lab}: {counts}, {open} open; {rest}. See teaching/courses/{lab}/equivalent.toml\n")
+        }
     })?;
     Ok(holds)
 }
@@ -91,7 +93,7 @@ pub(crate) fn mutants_of(project: &Project) -> Result<Vec<Mutant>> {
 
 /// Reads `equivalent.toml`, which has a table for each function, and in it a reason for each change. A lab may have no such file.
 pub(crate) fn listed(project: &Project) -> Result<BTreeSet<Name>> {
-    let path = format!("courses/{}/equivalent.toml", project.lab.name);
+    let path = format!("teaching/courses/{}/equivalent.toml", project.lab.name);
     if !project.checkout.root().join(&path).exists() {
         return Ok(BTreeSet::new());
     }

@@ -98,7 +98,7 @@ impl Project {
         let (mutants, listed) = (mutants_of(self)?, listed(self)?);
         match listed.iter().find(|name| mutants.iter().all(|mutant| mutant.name != **name)) {
             Some((function, change)) => Err(Error::Usage(format!(
-                "courses/{}/equivalent.toml: `{function}` has no mutant {change:?} any more: run `cargo lab mutate`",
+                "teaching/courses/{}/equivalent.toml: `{function}` has no mutant {change:?} any more: run `cargo lab mutate`",
                 self.lab.name
             ))),
             None => Ok(()),
@@ -127,7 +127,7 @@ impl Project {
         let folder = folder.canonicalize().map_err(Error::at(folder))?;
         let mut files = manifests(&self.checkout, &self.lab, &self.given, &folder)?;
         files.extend(self.sources.clone());
-        let handout = self.checkout.read(&format!("courses/{}/handout.md", self.lab.name))?;
+        let handout = self.checkout.read(&format!("teaching/courses/{}/handout.md", self.lab.name))?;
         files.insert("README.md".into(), handout::readme(&self.lab, &handout, self.lines()?));
         files.insert(SOLUTION.into(), self.solution(Bodies::Todo)?);
         files.insert(".gitignore".into(), "/target\n/synod-failures\n".into());
@@ -191,7 +191,7 @@ fn cut(lab: &Lab, given: &[Given], reference: &mut Files) -> Result<(Vec<Cut>, S
 
 /// The sources of the judge: the Rust files in the lab's folder, and those that it borrows.
 fn judge(checkout: &Checkout, lab: &Lab) -> Result<Files> {
-    let folder = format!("courses/{}", lab.name);
+    let folder = format!("teaching/courses/{}", lab.name);
     let mut own = checkout.sources(&folder)?;
     own.retain(|path, _| !path.starts_with(&format!("{folder}/reference/")));
     let root = own

@@ -7,9 +7,8 @@ use std::{
 
 use serde_json::{Value, json};
 use synod_lab::{Usual, raft::Raft};
+use synod_lab_checks::config;
 use synod_simulator::Fault;
-
-use crate::support::config;
 
 /// An empty folder of this test's own.
 fn folder(test: &str) -> PathBuf {

@@ -112,8 +112,8 @@ fn in_one_line(text: &str) -> String {
 #[test]
 fn packages_hold_the_files_that_they_include() {
     holds(includes_only_its_own);
-    fails(includes_only_its_own, "lab/src/paxos/mod.rs", "include_str!(\"../../../scenarios/a.toml\")");
-    passes(includes_only_its_own, "lab/src/paxos/mod.rs", "include_str!(\"../../README.md\")");
+    fails(includes_only_its_own, "paxos/lab/src/paxos/mod.rs", "include_str!(\"../../../scenarios/a.toml\")");
+    passes(includes_only_its_own, "paxos/lab/src/paxos/mod.rs", "include_str!(\"../../README.md\")");
 }
 
 /// `cargo package` leaves out what lies elsewhere. It follows links, so a link in the package mends it.

@@ -38,7 +38,7 @@ pub(crate) fn optimised(line: &str) -> Command {
 /// Has rustfmt go through the Rust files of the course labs, which belong to no package.
 pub(crate) fn rustfmt_of_labs() -> Result<Command> {
     let mut command = Command::new("rustfmt");
-    let mut folders = vec![root().join("courses")];
+    let mut folders = vec![root().join("teaching/courses")];
     let mut files = Vec::new();
     while let Some(folder) = folders.pop() {
         for entry in folder.read_dir().with_context(|| format!("cannot list {}", folder.display()))? {

@@ -6,7 +6,7 @@ use synod_protocol::Observer;
 use synod_simulator::{Config, Fault, LivenessGoal, Outcome, Simulation};
 
 #[allow(dead_code, reason = "the crate `tests` uses the rest")]
-#[path = "../../../tests/it/support.rs"]
+#[path = "../../../lab/checks/src/runs.rs"]
 mod support;
 
 pub use synod_lab::raft::Server;

@@ -13,7 +13,7 @@ fn a_project_is_written_under_its_own_name() {
     assert!(stdout(&output).contains("cd my-register\n       cargo test\n"), "{}", stdout(&output));
     let read = |file: &str| fs::read_to_string(here.join("my-register").join(file)).expect("it was written");
     let template = |file: &str| {
-        fs::read_to_string(Path::new(CHECKOUT).join("cli/template").join(file)).expect("it is there")
+        fs::read_to_string(Path::new(CHECKOUT).join("cli/verbs/template").join(file)).expect("it is there")
     };
     for file in ["src/lib.rs", "src/spec.rs", "spec/Register.tla", "spec/RegisterTrace.follow.cfg"] {
         assert_eq!(read(file), template(file));

@@ -1,14 +1,25 @@
 //! The algorithms that this program knows: those of this repository, or those that somebody's own `main` names.
 use std::sync::OnceLock;
 
-use synod_lab::Entry;
+use synod_lab_core::{Entry, Listing};
+
+/// What a program knows of the algorithms of this repository, whether or not it offers them.
+#[derive(Clone, Copy, Debug)]
+pub struct Repository {
+    /// Those that are compiled in.
+    pub listings: &'static [Listing],
+    /// The names of all.
+    pub names: &'static [&'static str],
+}
 
 static ALGORITHMS: OnceLock<Vec<Entry>> = OnceLock::new();
+static REPOSITORY: OnceLock<Repository> = OnceLock::new();
 
 /// Sets the list, before the command line is read.
-pub(crate) fn know(entries: &[Entry]) {
+pub(crate) fn know(entries: &[Entry], repository: Repository) {
     // Only the first call counts. A test that calls `main` again does so with the same algorithms.
     let _ = ALGORITHMS.set(entries.to_vec());
+    let _ = REPOSITORY.set(repository);
 }
 
 pub(crate) fn all() -> &'static [Entry] {
@@ -19,32 +30,22 @@ pub(crate) fn find(name: &str) -> Option<&'static Entry> {
     all().iter().find(|entry| entry.name() == name)
 }
 
-/// Other names that people have for some algorithms.
-const OTHER_NAMES: &[(&str, &[&str])] = &[
-    ("raft", &["Raft"]),
-    ("paxos", &["Paxos"]),
-    ("multipaxos", &["multi-paxos", "Multi-Paxos"]),
-    ("2pc", &["2PC", "two-phase-commit"]),
-    ("3pc", &["3PC", "three-phase-commit"]),
-    ("chain", &["chain-replication"]),
-    ("craq", &["CRAQ"]),
-    ("crdt", &["CRDT"]),
-    ("mapreduce", &["map-reduce", "MapReduce"]),
-    ("stream", &[]),
-    ("abd", &["ABD"]),
-    ("dynamo", &["Dynamo"]),
-    ("snapshot", &["chandy-lamport", "Chandy-Lamport"]),
-];
+pub(crate) fn listings() -> &'static [Listing] {
+    REPOSITORY.get().map_or(&[], |repository| repository.listings)
+}
 
-/// Says whether this is an algorithm of this repository, in a program that was built with Raft alone.
+pub(crate) fn listing(name: &str) -> Option<&'static Listing> {
+    listings().iter().find(|listing| listing.entry.name() == name)
+}
+
+/// Says whether this is an algorithm of this repository, in a program that was built with only some of them.
 pub(crate) fn is_left_out(name: &str) -> bool {
-    matches!(all(), [only] if only.name() == "raft")
-        && name != "raft"
-        && OTHER_NAMES.iter().any(|(known, _)| *known == name)
+    let is_ours = |name: &str| REPOSITORY.get().is_some_and(|repository| repository.names.contains(&name));
+    is_ours(name) && find(name).is_none() && all().iter().all(|entry| listing(entry.name()).is_some())
 }
 
 pub(crate) fn other_names(name: &str) -> &'static [&'static str] {
-    OTHER_NAMES.iter().find(|(known, _)| *known == name).map_or(&[], |(_, others)| others)
+    listing(name).map_or(&[], |listing| listing.other_names)
 }
 
 /// Finds an algorithm by any of its names.

@@ -5,7 +5,7 @@ use clap::{
     Args, Parser, Subcommand, ValueEnum,
     builder::{PossibleValuesParser, TypedValueParser},
 };
-use synod_lab::{
+use synod_lab_core::{
     Entry, node_knobs,
     sweep::plan::{Seeds, Shard},
 };

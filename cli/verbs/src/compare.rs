@@ -11,7 +11,7 @@ use std::{
 
 use clap::Args;
 
-use synod_lab::comparison::{Contestant, Load, Measured};
+use synod_lab_core::comparison::{Contestant, Load, Measured};
 
 use crate::{
     exit::{self, Exit},
@@ -56,9 +56,9 @@ pub(crate) fn compare(args: &CompareArgs) -> Result<Exit, Failure> {
     Ok(Exit::Holds)
 }
 
-/// The algorithms that replicate the store, in the order of the registry.
-pub fn contestants() -> Vec<Contestant> {
-    synod_lab::ALGORITHMS.iter().filter_map(|entry| entry.contestant).collect()
+/// The algorithms that replicate the store, in the order of the list.
+fn contestants() -> Vec<Contestant> {
+    crate::algorithms::listings().iter().filter_map(|listing| listing.entry.contestant).collect()
 }
 
 /// Measures many loads on all cores; the results are in the order of the loads.

@@ -2,7 +2,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use synod_lab::Entry;
+use synod_lab_core::Entry;
 
 use crate::{
     args,

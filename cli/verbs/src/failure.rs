@@ -1,7 +1,7 @@
 //! Why a verb could not do its work.
 use std::{io, path::Path};
 
-use synod_lab::counterexample::file::ReplayFileError;
+use synod_lab_core::counterexample::file::ReplayFileError;
 
 use crate::exit::Exit;
 

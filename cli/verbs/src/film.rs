@@ -9,7 +9,7 @@ use anstream::{eprintln, println};
 use clap::Args;
 use serde_json::Value as Json;
 use synod_film::{Camera, Film, Shown};
-use synod_lab::{
+use synod_lab_core::{
     Counterexample, Entry, Subject,
     counterexample::{Course, nothing},
     promise::Judged,

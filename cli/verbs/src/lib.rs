@@ -1,6 +1,6 @@
-//! The program `synod`, for any set of algorithms: [`main`] gives them every verb.
+//! The subcommands of `synod`, for any set of algorithms: the command line, and what is printed. `synod-lab-core` does the work.
 //!
-//! What the verbs do is in the crate `synod-lab`; here are the command line and what is printed.
+//! This crate depends on no algorithm's lab crate, so an edit to an algorithm does not compile it again.
 use std::{
     any::Any,
     env,
@@ -12,7 +12,7 @@ use std::{
 
 use anstream::{eprintln, print};
 use clap::{Command, CommandFactory, FromArgMatches};
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     again::{program, started_as},
 };
@@ -35,25 +35,17 @@ mod signals;
 mod spec;
 mod verbs;
 
-/// The paths that tests of version 0.1.0 name, which `synod sweep` and `synod shrink` generated.
-#[cfg(feature = "algorithms")]
-#[doc(hidden)]
-pub use synod_lab::{atomic_commit, chain, chain_raft, multi_paxos as multipaxos, paxos, raft};
-#[doc(hidden)]
-pub mod replay {
-    pub use synod_lab::holds;
-}
-
+pub use algorithms::Repository;
 use args::{Cli, Verb};
 use exit::Exit;
 use failure::Failure;
 
 /// Reads the command line, and carries it out with these algorithms. Exits as `synod` does: `synod --help` has the codes.
-pub fn main(entries: &[Entry]) -> ExitCode {
+pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
     // `synod mapreduce` has workers that are processes of this program.
     #[cfg(feature = "algorithms")]
     synod_mapreduce_files::work_if_asked(synod_mapreduce_files::JOBS);
-    algorithms::know(entries);
+    algorithms::know(entries, repository);
     // `synod` knows only the algorithms of this repository, so another program prints commands that start itself.
     if let Some(path) =
         env::args().next().filter(|path| Path::new(path).file_stem() != Some("synod".as_ref()))

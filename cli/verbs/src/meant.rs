@@ -10,7 +10,7 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 use serde_json::Value;
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     again::{program, word},
 };
@@ -53,7 +53,7 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
         "run" | "sweep" | "check" | "cluster" | "node" | "torture" if algorithms::is_left_out(operand) => {
             let features = if VERBS_OF_NODES.contains(&verb.as_str()) { " --features nodes" } else { "" };
             Some(format!(
-                "this build has Raft alone; `cargo run --release{features} -- {verb} {operand}` builds every algorithm"
+                "this build leaves {operand} out; `cargo run --release{features} -- {verb} {operand}` builds every algorithm"
             ))
         }
         "replay" | "shrink" | "lin" if algorithms::find(operand).is_some() && !path.exists() => {

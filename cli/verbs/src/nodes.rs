@@ -8,7 +8,7 @@ use std::{
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
 use serde_json::Value as Json;
-use synod_lab::{Entry, node_knobs};
+use synod_lab_core::{Entry, node_knobs};
 use synod_runtime::Config;
 
 use crate::{exit::Exit, failure::Failure};

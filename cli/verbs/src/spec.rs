@@ -3,7 +3,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 #[cfg(not(feature = "spec"))]
-use synod_lab::again::word;
+use synod_lab_core::again::word;
 
 use crate::exit::{self, Exit};
 

@@ -11,7 +11,7 @@ use std::{
 };
 
 use anstream::eprintln;
-use synod_lab::{Entry, counterexample::file::algorithm_of};
+use synod_lab_core::{Entry, counterexample::file::algorithm_of};
 use synod_simulator::Scenario;
 
 use crate::{algorithms, failure::Failure, files, signals};

@@ -1,13 +1,13 @@
 //! Runs executed once more from their steps: the simulator keeps the contract with real algorithms, and they keep their side
 //! (rules 7 and 8).
-use synod_lab::{Simulated, chain_raft::ChainRaft, multi_paxos::MultiPaxos, paxos::Paxos, raft::Raft};
+use synod_lab_core::Simulated;
 use synod_protocol::contract::Checker;
 use synod_simulator::Fault;
 
-use crate::support::{config, node, run, size};
+use crate::{config, node, run, size};
 
 /// Clusters of these sizes by turns; the first one without faults.
-fn keeps_the_contract<A: Simulated>(nodes: [u32; 4]) {
+pub fn keeps_the_contract<A: Simulated>(nodes: [u32; 4]) {
     for seed in 0..8 {
         let faults = if seed == 0 { &[][..] } else { &Fault::ALL };
         let config = config::<A>(seed, &size(nodes[seed as usize % 4], 150, 6), faults);
@@ -16,20 +16,4 @@ fn keeps_the_contract<A: Simulated>(nodes: [u32; 4]) {
         assert_eq!(outcome.violation, None, "{} seed {seed}", A::NAME);
         assert!(outcome.counts.ok > 30, "{} seed {seed}: {} calls", A::NAME, outcome.counts.ok);
     }
-}
-
-#[test]
-fn raft_and_the_simulator_keep_the_contract() {
-    keeps_the_contract::<Raft>([1, 3, 5, 5]);
-}
-
-#[test]
-fn both_kinds_of_paxos_and_the_simulator_keep_the_contract() {
-    keeps_the_contract::<Paxos>([1, 3, 5, 5]);
-    keeps_the_contract::<MultiPaxos>([1, 3, 5, 5]);
-}
-
-#[test]
-fn a_chain_with_masters_and_the_simulator_keep_the_contract() {
-    keeps_the_contract::<ChainRaft>([2, 4, 6, 7]);
 }

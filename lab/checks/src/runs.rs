@@ -1,11 +1,15 @@
 //! Runs as `synod run` makes them, for tests that look inside.
-use std::time::Duration;
+use std::{num::NonZero, ops::ControlFlow, sync::atomic::AtomicBool, thread, time::Duration};
 
-use synod_lab::{ConfigOf, Fault, Observer, Simulated, Subject, Usual, simulate};
-use synod_simulator::{Config, Outcome};
+use synod_lab_core::{
+    ConfigOf, Fault, NodeId, Observer, Simulated, Subject, Usual, promise::History, simulate,
+    sweep::hunt::hunt,
+};
+use synod_linearizability::{Options, Verdict, check, verify};
+use synod_simulator::{Action, Config, Liveness, Moment, Outcome, Scenario, Who};
 
 /// What `synod run` makes of a seed, a size, and a list of faults.
-pub(crate) fn config<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) -> Config {
+pub fn config<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) -> Config {
     let mut config = Config::new(seed).with_faults(faults);
     (config.nodes, config.clients) = (size.nodes, size.clients);
     (config.operations, config.safety) = (size.operations, size.sim_time);
@@ -19,17 +23,57 @@ pub(crate) fn config<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) ->
 }
 
 /// So many nodes, and so many calls within so many seconds.
-pub(crate) fn size(nodes: u32, calls: u64, seconds: u64) -> Usual {
+pub fn size(nodes: u32, calls: u64, seconds: u64) -> Usual {
     Usual { nodes, operations: calls, sim_time: Duration::from_secs(seconds), ..Usual::default() }
 }
 
 /// The usual settings of the nodes in such a run.
-pub(crate) fn node<A: Simulated>(config: &Config) -> ConfigOf<A> {
-    let node = (Subject::of::<A>().node)(config);
+pub fn node<A: Simulated>(config: &Config) -> ConfigOf<A> {
+    let node = const { Subject::of::<A>().node }(config);
     serde_json::from_value(node).expect("settings can be read back")
 }
 
 /// Runs such nodes to the end.
-pub(crate) fn run<A: Simulated>(config: &Config, observer: &mut dyn Observer<A::Node>) -> Outcome<A::Node> {
+pub fn run<A: Simulated>(config: &Config, observer: &mut dyn Observer<A::Node>) -> Outcome<A::Node> {
     simulate::<A>(config, node::<A>(config), observer).expect("the knobs make sense")
+}
+
+/// What is wrong with a run, if anything. An order of the calls that explains all answers is followed once more by itself.
+pub fn complaint<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
+    if let Some(violation) = &outcome.violation {
+        return Some(violation.to_string());
+    }
+    if !matches!(outcome.liveness, Liveness::Live { .. }) {
+        return Some(format!("{:?}", outcome.liveness));
+    }
+    let history = A::promise().history(&outcome.calls).expect("clients call one after the other");
+    let History::Objects(history) = history else {
+        panic!("{} has no history of objects, and is judged by a sweep", A::NAME)
+    };
+    match check(&history, &Options::default().steps(50_000_000)) {
+        Verdict::Linearizable { order } => {
+            let error = verify(&history, &order).err()?;
+            Some(format!("the order that explains it does not: {error}"))
+        }
+        verdict => Some(format!("{verdict:?}")),
+    }
+}
+
+/// Makes the checks numbered below `count` on all cores, and returns what they complain of, in order.
+pub fn complaints(count: u64, check: &(dyn Fn(u64) -> Option<String> + Sync)) -> Vec<String> {
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    let mut all = Vec::new();
+    hunt(0..count, cores, &AtomicBool::new(false), &check, &mut |_, complaint| {
+        all.extend(complaint);
+        ControlFlow::Continue(())
+    });
+    all
+}
+
+/// These nodes are down for so long, from the second second on, and nothing else ever strikes.
+pub fn down(config: Config, nodes: &[u32], lasts: Duration) -> Config {
+    let crash = |node| Action::new(Fault::Crash, lasts..lasts).who(Who::Node(NodeId(node)));
+    let scenario = Scenario::new("down")
+        .at(Moment::After(Duration::from_secs(1)), nodes.iter().map(|node| crash(*node)));
+    config.with_scenario(scenario)
 }

@@ -1,17 +1,17 @@
-//! `synod check` of every algorithm: each scope that `scopes/` has is explored to its end, and the exact number of states is
+//! `synod check` of an algorithm: each scope that `scopes/` has is explored to its end, and the exact number of states is
 //! pinned, so that a change of what can happen is noticed.
-use std::{
-    collections::BTreeMap, fs, num::NonZero, ops::ControlFlow, path::Path, sync::atomic::AtomicBool, thread,
-};
+use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use synod_lab::{ALGORITHMS, Check, explore::Options, sweep::hunt::hunt};
+use synod_lab_core::explore::{Explored, Options, explore};
 use synod_model_check::{Engine, Limits};
+
+use crate::complaints;
 
 /// What a scope comes to.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-struct Explored {
+struct Counted {
     /// How many nodes there are, if not as the scope says.
     nodes: Option<u32>,
     states: u64,
@@ -23,7 +23,7 @@ struct Explored {
     violates: Option<String>,
 }
 
-fn explored(check: &Check, scope: &str, nodes: Option<u32>) -> Explored {
+fn explored<A: Explored>(scope: &str, nodes: Option<u32>) -> Counted {
     let options = Options {
         scope: Some(scope.to_owned()),
         nodes,
@@ -33,41 +33,29 @@ fn explored(check: &Check, scope: &str, nodes: Option<u32>) -> Explored {
         limits: Limits::default(),
         show: None,
     };
-    let explored = (check.explore)(&options, &|_| true).expect("it can be checked");
+    let explored = explore::<A>(&options, &|_| true).expect("it can be checked");
     if let Some(found) = explored.found {
         let violates = Some(found.counterexample.violation.property.into_owned());
-        return Explored { nodes, violates, ..Explored::default() };
+        return Counted { nodes, violates, ..Counted::default() };
     }
     assert!(explored.is_exhausted);
     let never = explored.sometimes.iter().filter(|about| !about.did).map(|about| about.name.to_owned());
     let counts = explored.counts;
     let (states, steps, depth) = (counts.unique, counts.generated, counts.depth);
-    Explored { nodes, states, steps, depth, never: never.collect(), violates: None }
+    Counted { nodes, states, steps, depth, never: never.collect(), violates: None }
 }
 
-#[test]
-fn every_scope_has_as_many_states_as_are_pinned() {
-    let mut jobs = Vec::new();
-    for (entry, check) in ALGORITHMS.iter().filter_map(|entry| Some((entry, entry.check?))) {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("scopes/{}.toml", entry.name()));
-        let text = fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
-        let pinned: BTreeMap<String, Explored> =
-            toml::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
-        assert!(!pinned.is_empty(), "{} pins no scope", file.display());
-        jobs.extend(pinned.into_iter().map(|(scope, pinned)| (entry.name(), check, scope, pinned)));
-    }
-    let cores = thread::available_parallelism().map_or(1, NonZero::get);
-    let run = |place: u64| {
-        let (_, check, scope, pinned) = &jobs[place as usize];
-        explored(check, scope, pinned.nodes)
-    };
-    let mut wrong = Vec::new();
-    hunt(0..jobs.len() as u64, cores, &AtomicBool::new(false), &run, &mut |place, explored| {
-        let (name, _, scope, pinned) = &jobs[place as usize];
-        if explored != *pinned {
-            wrong.push(format!("{name}, scope {scope}: {explored:?}\n  and not {pinned:?}"));
-        }
-        ControlFlow::Continue(())
+/// Explores each scope that this text of a file in `scopes/` names, and compares the counts.
+pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
+    let pinned: BTreeMap<String, Counted> =
+        toml::from_str(pinned).unwrap_or_else(|error| panic!("{}: {error}", A::NAME));
+    assert!(!pinned.is_empty(), "{} pins no scope", A::NAME);
+    let pinned: Vec<_> = pinned.into_iter().collect();
+    let wrong = complaints(pinned.len() as u64, &|place| {
+        let (scope, pinned) = &pinned[place as usize];
+        let explored = explored::<A>(scope, pinned.nodes);
+        (explored != *pinned)
+            .then(|| format!("{}, scope {scope}: {explored:?}\n  and not {pinned:?}", A::NAME))
     });
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

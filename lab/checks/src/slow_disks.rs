@@ -1,26 +1,23 @@
-//! Raft and Multi-Paxos on disks that are slower than their election timeout, and with a leader whose disk hangs.
-use std::{any::Any, time::Duration};
+//! Algorithms with a leader, on disks that are slower than their election timeout, and with a leader whose disk hangs.
+use std::time::Duration;
 
-use synod_lab::{Simulated, multi_paxos::MultiPaxos, raft::FullRaft};
-use synod_paxos::multi::MultiPaxosEvent;
-use synod_protocol::{Answer, Effect, Node, Nodes, Observer, Step, Time, Violation, What, contract::Checker};
-use synod_raft::RaftEvent;
+use synod_lab_core::Simulated;
+use synod_protocol::{
+    Answer, Effect, Event, Node, Nodes, Observer, Step, Time, Violation, What, contract::Checker,
+};
 use synod_simulator::{Action, Config, Fault, Moment, Scenario, Who};
 
-use crate::support::{config, node, run, size};
+use crate::{config, node, run, size};
 
 const SECOND: Duration = Duration::from_secs(1);
 
 /// When elections were begun, and when clients were answered.
 #[derive(Default)]
 struct Times {
+    /// The name of the event with which a node begins an election.
+    election: &'static str,
     elections: Vec<Duration>,
     answers: Vec<Duration>,
-}
-
-fn begins_an_election(event: &dyn Any) -> bool {
-    matches!(event.downcast_ref(), Some(MultiPaxosEvent::Prepared { .. }))
-        || matches!(event.downcast_ref(), Some(RaftEvent::BecameCandidate { .. }))
 }
 
 impl<N: Node> Observer<N> for Times {
@@ -30,7 +27,7 @@ impl<N: Node> Observer<N> for Times {
             .what
             .effects()
             .iter()
-            .any(|it| matches!(it, Effect::Event(event) if begins_an_election(event)))
+            .any(|it| matches!(it, Effect::Event(event) if event.name() == self.election))
         {
             self.elections.push(at);
         }
@@ -41,8 +38,8 @@ impl<N: Node> Observer<N> for Times {
     }
 }
 
-fn times<A: Simulated>(config: &Config) -> Times {
-    let mut observers = (Times::default(), Checker::new(node::<A>(config)));
+fn times<A: Simulated>(config: &Config, election: &'static str) -> Times {
+    let mut observers = (Times { election, ..Times::default() }, Checker::new(node::<A>(config)));
     assert_eq!(run::<A>(config, &mut observers).violation, None, "{}, seed {}", A::NAME, config.seed);
     observers.0
 }
@@ -52,49 +49,48 @@ fn between(times: &[Duration], from_second: u32, to_second: u32) -> usize {
 }
 
 /// These disks take so long for a sync from second 3 to second 13.
-fn slowed<A: Simulated>(seed: u64, who: Who, sync: &str) -> Times {
+fn slowed<A: Simulated>(seed: u64, who: Who, sync: &str, election: &'static str) -> Times {
     let slow = Action::new(Fault::Disk, SECOND * 10..SECOND * 10).who(who);
     let scenario = Scenario::new("slow disks").at(Moment::After(SECOND * 3), [slow]);
     let mut config = config::<A>(seed, &size(3, 400, 20), &[]).with_scenario(scenario);
     config.set_knob("disk.slow_sync", sync).expect("a knob");
-    times::<A>(&config)
+    times::<A>(&config, election)
 }
 
-#[test]
-fn a_leader_is_elected_on_slow_disks_and_stays() {
-    fn check<A: Simulated>(seed: u64) {
+/// Checks that a leader is elected and stays on slow disks, and is replaced if its disk hangs. `election` is the name of the event with
+/// which a node begins an election.
+pub fn leads_on_slow_disks<A: Simulated>(election: &'static str) {
+    a_leader_is_elected_on_slow_disks_and_stays::<A>(election);
+    a_leader_stays_when_its_own_disk_or_all_disks_get_slow::<A>(election);
+    a_leader_whose_disk_hangs_is_replaced::<A>(election);
+}
+
+fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election: &'static str) {
+    for seed in 0..10 {
         let mut config = config::<A>(seed, &size(5, 1_000, 25), &[]);
         config.set_knob("disk.sync", "150ms..300ms").expect("a knob");
-        let Times { elections, answers } = times::<A>(&config);
+        let Times { elections, answers, .. } = times::<A>(&config, election);
         assert!(between(&elections, 0, 6) > 0, "{}, seed {seed}: no election was seen", A::NAME);
         assert_eq!(between(&elections, 6, 25), 0, "{}, seed {seed}: {elections:?}", A::NAME);
         assert!(answers.len() > 50, "{}, seed {seed}: {} answers", A::NAME, answers.len());
     }
-    (0..10).for_each(check::<FullRaft>);
-    (0..10).for_each(check::<MultiPaxos>);
 }
 
-#[test]
-fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow() {
-    fn check<A: Simulated>(seed: u64) {
+fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow<A: Simulated>(election: &'static str) {
+    for seed in 0..3 {
         for who in [Who::Favourite, Who::All] {
-            let Times { elections, answers } = slowed::<A>(seed, who, "200ms..400ms");
+            let Times { elections, answers, .. } = slowed::<A>(seed, who, "200ms..400ms", election);
             assert_eq!(between(&elections, 3, 20), 0, "{}, seed {seed}: {elections:?}", A::NAME);
             assert!(between(&answers, 4, 13) > 10, "{}, seed {seed}: {answers:?}", A::NAME);
         }
     }
-    (0..3).for_each(check::<FullRaft>);
-    (0..3).for_each(check::<MultiPaxos>);
 }
 
 /// hashicorp/raft 503: heartbeats that wait for no disk keep a leader in office that can write nothing.
-#[test]
-fn a_leader_whose_disk_hangs_is_replaced() {
-    fn check<A: Simulated>(seed: u64) {
-        let Times { elections, answers } = slowed::<A>(seed, Who::Favourite, "20s..21s");
+fn a_leader_whose_disk_hangs_is_replaced<A: Simulated>(election: &'static str) {
+    for seed in 0..3 {
+        let Times { elections, answers, .. } = slowed::<A>(seed, Who::Favourite, "20s..21s", election);
         assert!(between(&elections, 3, 7) > 0, "{}, seed {seed}: {elections:?}", A::NAME);
         assert!(between(&answers, 7, 13) > 20, "{}, seed {seed}: {answers:?}", A::NAME);
     }
-    (0..3).for_each(check::<FullRaft>);
-    (0..3).for_each(check::<MultiPaxos>);
 }

@@ -1,16 +1,43 @@
 //! The spans of runs, as `synod run` exports them.
-use synod_lab::{Fault, Simulated, Usual};
+use std::collections::BTreeSet;
+
+use synod_lab_core::{Fault, Simulated, Usual};
 use synod_protocol::Recording;
 use synod_simulator::Outcome;
-use synod_telemetry::{Spans, tell, trace_file::Header};
+use synod_telemetry::{Spans, span::Trace, tell, trace_file::Header};
 
-use crate::support::{config, run};
+use crate::{config, run, size};
 
 /// Makes the run of this seed and size, and tells its spans.
-pub(crate) fn spans<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) -> (Spans, Outcome<A::Node>) {
+pub fn spans<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) -> (Spans, Outcome<A::Node>) {
     let mut recording = Recording::<A::Node>::default();
     let outcome = run::<A>(&config::<A>(seed, size, faults), &mut recording);
     let header = Header::new(A::NAME, seed, size.nodes, serde_json::Value::Null);
     let spans = tell(&header, recording.steps(), A::narrator()).expect("it can be told");
     (spans, outcome)
+}
+
+/// As much of a row as Jaeger's page shows of one that stands below two others, if the window is as wide as that of a small laptop.
+const ROOM: usize = 30;
+
+/// In runs with all faults, each of these rows stands below the other one at least once. Servers have no number in them. What came of a question, with
+/// the reason, is never cut off.
+pub fn has_rows<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
+    let mut rows = BTreeSet::new();
+    for seed in 1..=4 {
+        let (spans, _) = spans::<A>(seed, &size(5, calls, 10), &Fault::ALL);
+        let called = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
+        for Trace { spans, .. } in spans.traces.iter().filter(|trace| trace.is_story()) {
+            for row in spans {
+                let reason = row.name.split(" (").next().unwrap_or_default();
+                assert!(row.parent.is_none() || reason.chars().count() <= ROOM, "{reason:?} is too long");
+                let above = spans.iter().find(|above| Some(above.id) == row.parent);
+                rows.insert((above.map_or(String::new(), |above| called(&above.name)), called(&row.name)));
+            }
+        }
+    }
+    for (above, row) in wanted {
+        let is_there = rows.contains(&((*above).to_owned(), (*row).to_owned()));
+        assert!(is_there, "{} has no {row:?} below {above:?}: {rows:#?}", A::NAME);
+    }
 }

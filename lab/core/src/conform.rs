@@ -9,10 +9,9 @@ use crate::simulated::Simulated;
 pub mod actions;
 pub mod drawn;
 pub mod recorded;
-pub(crate) mod audit;
+pub mod audit;
 pub use audit::{Context, Judge};
-#[cfg(feature = "raft")]
-pub(crate) mod executed;
+pub mod executed;
 mod synchrony;
 
 /// An algorithm whose runs are held to a TLA+ spec.

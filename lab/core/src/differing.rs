@@ -7,7 +7,7 @@ use synod_protocol::Nodes;
 /// equal. For [`Simulated::disagreement`](crate::Simulated::disagreement):
 ///
 /// ```
-/// # use synod_lab::{Disagreement, differing, protocol::*};
+/// # use synod_lab_core::{Disagreement, differing, protocol::*};
 /// # #[derive(Clone, Debug)]
 /// # struct Replica { elements: std::collections::BTreeSet<u64> }
 /// let all_are_equal = |nodes: Nodes<'_, Replica>| differing(nodes, |replica| &replica.elements);

@@ -181,6 +181,7 @@ fn kept<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
 ///
 /// # Errors
 /// There is no such scope, it needs more nodes, the budget cannot be read, or a node cannot be checked.
+#[inline(never)]
 pub fn explore<A: Explored>(
     options: &Options,
     goes_on: &(dyn Fn(Counts) -> bool + Sync),

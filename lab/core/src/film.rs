@@ -99,13 +99,11 @@ pub trait Captions<N: Node> {
 }
 
 /// Captions that need nothing but the event or the request itself.
-#[cfg(feature = "algorithms")]
-pub(crate) struct Plain<N: Node> {
+pub struct Plain<N: Node> {
     pub event: fn(&N::Event) -> Option<String>,
     pub request: fn(&N::Request) -> Option<String>,
 }
 
-#[cfg(feature = "algorithms")]
 impl<N: Node> Captions<N> for Plain<N> {
     fn event(&mut self, _: NodeId, _: &Step<'_, N>, event: &N::Event) -> Option<String> {
         (self.event)(event)

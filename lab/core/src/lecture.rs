@@ -12,8 +12,7 @@ use crate::{
 pub(crate) const CRASH: &str = include_str!("lecture/crash.toml");
 
 /// The scenario of those that keep the key–value store in a log.
-#[cfg(feature = "raft")]
-pub(crate) const LEADER: &str = include_str!("lecture/leader.toml");
+pub const LEADER: &str = include_str!("lecture/leader.toml");
 
 /// A text that is no TOML, and stands for the scenario of the algorithm's lecture.
 const ITS_LECTURE: &str = "lecture";

@@ -42,7 +42,7 @@ mod walk;
 pub use walk::walk;
 pub mod stage;
 pub mod film;
-mod lecture;
+pub mod lecture;
 mod moves;
 pub mod again;
 
@@ -58,7 +58,8 @@ pub mod testing;
 pub use testing::{explore, sweep};
 
 mod registry;
-pub use registry::{Check, Entry, Spec};
+pub use registry::{Check, Entry, Listing, Spec};
+pub mod hot;
 
 pub mod styles;
 
@@ -68,38 +69,5 @@ pub use synod_simulator::{
     self as simulator, ClientCall, Disagreement, Draws, Fault, Repeat, Sometimes, Tally, Tolerance,
 };
 
-// The crate's own tests do without the list: it has every algorithm compiled for every use.
-#[cfg(all(feature = "raft", not(test)))]
-mod algorithms;
-#[cfg(all(feature = "raft", not(test)))]
-pub use algorithms::ALGORITHMS;
-#[cfg(feature = "algorithms")]
-pub mod abd;
-#[cfg(feature = "algorithms")]
-pub mod atomic_commit;
-#[cfg(feature = "algorithms")]
-pub mod broadcast;
-#[cfg(feature = "algorithms")]
-pub mod chain;
-#[cfg(feature = "algorithms")]
-pub mod chain_raft;
-#[cfg(feature = "raft")]
 pub mod comparison;
-#[cfg(feature = "algorithms")]
-pub mod crdt;
-#[cfg(feature = "algorithms")]
-pub mod dynamo;
-#[cfg(feature = "kv")]
 pub mod key_value;
-#[cfg(feature = "algorithms")]
-pub mod mapreduce;
-#[cfg(feature = "algorithms")]
-pub mod multi_paxos;
-#[cfg(feature = "algorithms")]
-pub mod paxos;
-#[cfg(feature = "raft")]
-pub mod raft;
-#[cfg(feature = "algorithms")]
-pub mod snapshot;
-#[cfg(feature = "algorithms")]
-pub mod stream;

@@ -19,6 +19,7 @@ use crate::{
 };
 
 /// What the untimed runs of this seed violate.
+#[inline(never)]
 pub(crate) fn violation<A: Simulated>(config: &Config) -> Option<Violation> {
     failing::<A>(config).map(|(found, _)| found.violation)
 }

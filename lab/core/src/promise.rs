@@ -12,7 +12,7 @@ use synod_simulator::ClientCall;
 /// What the clients of an algorithm can rely on.
 ///
 /// ```
-/// # use synod_lab::{Op, Output, Promise};
+/// # use synod_lab_core::{Op, Output, Promise};
 /// # use synod_protocol::*;
 /// # #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 /// # enum Ask { Get, Put(i64) }

@@ -50,12 +50,7 @@ impl Real {
         Real {
             node: |nodes| to_json(&A::real_config(nodes)).unwrap_or_default(),
             node_for_tests: |nodes| to_json(&A::config(nodes)).unwrap_or_default(),
-            unbooted: |node, spans| {
-                let rules = Rules::from_environment(&|name| env::var(name).ok());
-                let teller = spans.map(|spans| NodeTeller::new(spans, A::narrator()).with(rules));
-                let tracer = teller.map(|teller| Box::new(Spans(teller)) as _);
-                Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.unbooted()
-            },
+            unbooted: unbooted::<A>,
             request: |seed, client, nth| {
                 let request =
                     A::request(client, nth, &mut Draws::new(seed, Site::Workload, client.0.into(), nth));
@@ -67,6 +62,14 @@ impl Real {
             history: history::<A>,
         }
     }
+}
+
+#[inline(never)]
+pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>) -> Box<dyn Unbooted> {
+    let rules = Rules::from_environment(&|name| env::var(name).ok());
+    let teller = spans.map(|spans| NodeTeller::new(spans, A::narrator()).with(rules));
+    let tracer = teller.map(|teller| Box::new(Spans(teller)) as _);
+    Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.unbooted()
 }
 
 fn read<T: serde::de::DeserializeOwned>(json: &str) -> Result<T, String> {

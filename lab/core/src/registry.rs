@@ -48,7 +48,6 @@ pub struct Entry {
     /// `None`: it has no spec that its runs are held to.
     pub spec: Option<Spec>,
     /// `None`: it does not replicate the key–value store.
-    #[cfg(feature = "raft")]
     pub contestant: Option<crate::comparison::Contestant>,
     #[cfg(feature = "nodes")]
     pub real: crate::real::Real,
@@ -96,7 +95,6 @@ impl Entry {
             },
             check: Some(explore::small::<A>()),
             spec: None,
-            #[cfg(feature = "raft")]
             contestant: None,
             #[cfg(feature = "nodes")]
             real: crate::real::Real::of::<A>(),
@@ -131,12 +129,34 @@ impl Entry {
     }
 
     /// Adds the algorithm to the comparison of those that replicate the key–value store.
-    #[cfg(feature = "raft")]
     pub const fn compared<A: crate::comparison::Replicates>(self) -> Entry {
         Entry { contestant: Some(crate::comparison::contestant::<A>()), ..self }
     }
 
     pub const fn name(&self) -> &'static str {
         self.subject.name
+    }
+}
+
+/// An [`Entry`] in the list of this repository's algorithms, with what only that list says of it.
+#[derive(Clone, Copy, Debug)]
+pub struct Listing {
+    pub entry: Entry,
+    /// Other spellings that the command line accepts.
+    pub other_names: &'static [&'static str],
+    /// `None`: a real cluster of it cannot be backed up.
+    #[cfg(feature = "nodes")]
+    pub restorable: Option<crate::restore::Restorable>,
+}
+
+impl Listing {
+    /// Lists an entry under its own name only.
+    pub const fn of(entry: Entry) -> Listing {
+        Listing {
+            entry,
+            other_names: &[],
+            #[cfg(feature = "nodes")]
+            restorable: None,
+        }
     }
 }

@@ -50,7 +50,7 @@ pub trait Simulated: Algorithm {
     /// of the run are searched for answers.
     ///
     /// ```
-    /// # use synod_lab::{ClientCall, Repeat, protocol::*};
+    /// # use synod_lab_core::{ClientCall, Repeat, protocol::*};
     /// # #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
     /// # enum Ask { Acquire, Write { token: u64, value: i64 } }
     /// # #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
@@ -265,7 +265,7 @@ pub trait Simulated: Algorithm {
     /// Says what a node holds, as rows of cells for the film and the stage. By default, they draw the lists in what [`Node::view`] shows.
     ///
     /// ```
-    /// # use synod_lab::{film::{Holds, Row}, protocol::Node};
+    /// # use synod_lab_core::{film::{Holds, Row}, protocol::Node};
     /// # trait Queued: Node { fn queue(&self) -> &[u64]; }
     /// # fn holds<Server: Queued>() -> Option<Box<dyn Holds<Server>>> {
     /// Some(Box::new(|node: &Server| vec![Row::list("queue", node.queue())]))

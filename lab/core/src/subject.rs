@@ -132,7 +132,8 @@ fn read<A: Simulated>(node: &Json) -> Result<ConfigOf<A>, String> {
 
 /// Reads settings into the algorithm's own type. They come from [`json`], or were checked when a file was read, so this cannot
 /// fail.
-pub(crate) fn typed<A: Simulated>(node: &Json) -> ConfigOf<A> {
+#[doc(hidden)]
+pub fn typed<A: Simulated>(node: &Json) -> ConfigOf<A> {
     read::<A>(node).unwrap_or_else(|error| panic!("{}: its settings cannot be read back: {error}", A::NAME))
 }
 
@@ -149,7 +150,11 @@ pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
 
 /// Runs a seed of a sweep. What clients saw is judged at the end: if they were watched all the time, a sweep would get through a
 /// third fewer seeds.
-fn seed<A: Simulated>(config: &Config, node: Option<&Json>) -> Result<(Ended, Tally), ConfigError> {
+#[inline(never)]
+pub(crate) fn seed<A: Simulated>(
+    config: &Config,
+    node: Option<&Json>,
+) -> Result<(Ended, Tally), ConfigError> {
     let node = node.map_or_else(|| drawn::<A>(config), typed::<A>);
     let (ended, counting) = run::<A, _>(config, node, Counting::new(A::sometimes()))?;
     Ok((ended, counting.tally))

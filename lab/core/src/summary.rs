@@ -1,5 +1,4 @@
 //! The story of a run, as a person would tell it.
-#[cfg(feature = "raft")]
 mod waits;
 
 use std::{borrow::Cow, collections::VecDeque};
@@ -35,8 +34,7 @@ pub trait Summary<N: Node> {
 
 #[doc(hidden)]
 pub use Summary as Chronicle;
-#[cfg(feature = "raft")]
-pub(crate) use waits::Waits;
+pub use waits::Waits;
 
 /// The summary of an algorithm that has none: a run's story is then of faults, crashes and restarts.
 #[derive(Clone, Copy, Debug)]

@@ -6,19 +6,19 @@ use synod_paxos::{
     multi::{Acceptor, Config, Record, Slot, Timer, Value},
 };
 use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Shared, Time};
-use synod_runtime_driver::{FirstRecords, Salvaged, salvage};
+use synod_runtime_driver::{FirstRecords, Salvage, Salvaged, salvage};
 
-use super::{
+use crate::multi_paxos::{MultiPaxos, MultiPaxosNode, Request};
+use synod_lab_core::restore::{
     Restorable,
     puts::{self, Batch, CLIENT},
 };
-use crate::multi_paxos::{MultiPaxos, MultiPaxosNode, Request};
 
-pub(super) const MULTI_PAXOS: Restorable = Restorable {
-    name: MultiPaxos::NAME,
-    read: puts::read::<Request>,
-    salvage: || salvage::<MultiPaxosNode>(MultiPaxos::config(1), read),
-};
+pub(crate) const MULTI_PAXOS: Restorable = Restorable { read: puts::read::<Request>, salvage: reader };
+
+fn reader() -> Box<dyn Salvage> {
+    salvage::<MultiPaxosNode>(MultiPaxos::config(1), read)
+}
 
 fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
     acceptor.chosen = last_usable(&acceptor);

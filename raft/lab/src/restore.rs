@@ -5,19 +5,19 @@ use synod_protocol::{Algorithm, Data, Effects, Input, NodeId, Shared, Time};
 use synod_raft::{
     Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Settings, Term, Timer,
 };
-use synod_runtime_driver::{FirstRecords, Salvaged, salvage};
+use synod_runtime_driver::{FirstRecords, Salvage, Salvaged, salvage};
 
-use super::{
+use crate::raft::{FullNode, FullRaft};
+use synod_lab_core::restore::{
     Restorable,
     puts::{self, Batch, CLIENT},
 };
-use crate::raft::{FullNode, FullRaft};
 
-pub(super) const RAFT: Restorable = Restorable {
-    name: FullRaft::NAME,
-    read: puts::read::<Request<Command>>,
-    salvage: || salvage::<FullNode>(FullRaft::config(1), read),
-};
+pub(crate) const RAFT: Restorable = Restorable { read: puts::read::<Request<Command>>, salvage: reader };
+
+fn reader() -> Box<dyn Salvage> {
+    salvage::<FullNode>(FullRaft::config(1), read)
+}
 
 /// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower boots from the log, and
 /// hears that all of it is committed. Sessions then keep a repeated call from taking effect twice, as in the old cluster.
@@ -49,7 +49,7 @@ fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: 
 }
 
 /// All servers get the same entries of term 1. The first leader has a later term, and commits them with its first entry.
-pub(super) fn first_log<C: Data>(
+pub fn first_log<C: Data>(
     batches: &mut dyn Iterator<Item = Vec<(u64, C)>>,
     write: &mut dyn FnMut(Record<C>),
 ) {

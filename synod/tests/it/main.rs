@@ -1,15 +1,15 @@
 //! The project that `synod new register` writes, compiled and tested as it is written, and algorithms with something wrong.
 extern crate self as register;
 
-#[path = "../../../cli/template/src/lib.rs"]
+#[path = "../../../cli/verbs/template/src/lib.rs"]
 mod algorithm;
 pub use algorithm::*;
 
-#[path = "../../../cli/template/tests/faults.rs"]
+#[path = "../../../cli/verbs/template/tests/faults.rs"]
 mod faults;
 
 #[cfg(feature = "spec")]
-#[path = "../../../cli/template/tests/spec.rs"]
+#[path = "../../../cli/verbs/template/tests/spec.rs"]
 mod spec;
 #[cfg(feature = "spec")]
 mod validated;
@@ -32,7 +32,7 @@ mod tokens;
 
 #[allow(dead_code, reason = "the test calls no `main`")]
 #[cfg(feature = "program")]
-#[path = "../../../cli/template/src/main.rs"]
+#[path = "../../../cli/verbs/template/src/main.rs"]
 mod program;
 
 /// A test of this name, with an empty folder for its failures.

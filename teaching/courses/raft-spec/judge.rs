@@ -1,4 +1,4 @@
-//! The parts of the lab `raft-spec`. Each judges one property: the right Raft keeps it, and one with a bug of `mutants/raft.toml` does not.
+//! The parts of the lab `raft-spec`. Each judges one property: the right Raft keeps it, and one with a bug of `raft/mutants/raft.toml` does not.
 use std::{
     collections::BTreeMap,
     sync::{

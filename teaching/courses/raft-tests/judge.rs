@@ -1,4 +1,4 @@
-//! The parts of the lab `raft-tests`. Each runs one test twice: on the right Raft, and on one with a bug of `mutants/raft.toml`.
+//! The parts of the lab `raft-tests`. Each runs one test twice: on the right Raft, and on one with a bug of `raft/mutants/raft.toml`.
 use synod_teaching_judge::{Trial, Verdict, holds, plant};
 
 pub fn only_a_majority_elects(_: &Trial) -> Verdict {

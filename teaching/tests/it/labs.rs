@@ -1,4 +1,4 @@
-//! Every lab of `courses/` still fits the reference. Nothing is built here: `cargo lab check` does that.
+//! Every lab of `teaching/courses/` still fits the reference. Nothing is built here: `cargo lab check` does that.
 use synod_teaching::{Bodies, Checkout, Lab, Project, Result};
 
 fn checkout() -> Checkout {
@@ -28,10 +28,10 @@ fn all_that_a_lab_names_is_in_the_reference() {
 #[test]
 fn every_handout_has_a_picture_its_goals_and_its_reading() {
     for Lab { name, .. } in checkout().labs().expect("they can be read") {
-        let path = checkout().root().join("courses").join(&name).join("handout.md");
+        let path = checkout().root().join("teaching/courses").join(&name).join("handout.md");
         let handout = std::fs::read_to_string(path).unwrap_or_default();
         for needed in ["\n```text", "\n## What you will learn", "\n## What to read"] {
-            assert!(handout.contains(needed), "courses/{name}/handout.md lacks {}", needed.trim());
+            assert!(handout.contains(needed), "teaching/courses/{name}/handout.md lacks {}", needed.trim());
         }
     }
 }
@@ -53,7 +53,7 @@ fn a_project_has_neither_the_cut_bodies_nor_their_comments() {
 
 /// Cuts `ping` with a change in its description.
 fn ping_with(old: &str, new: &str) -> Result<String> {
-    let text = std::fs::read_to_string(checkout().root().join("courses/ping/lab.toml")).unwrap();
+    let text = std::fs::read_to_string(checkout().root().join("teaching/courses/ping/lab.toml")).unwrap();
     assert!(text.contains(old), "{old}");
     let lab = Lab::parse("ping", &text.replacen(old, new, 1))?;
     Project::cut(&checkout(), &lab)?.solution(Bodies::Mistaken(&lab.mistakes[0]))
@@ -62,7 +62,11 @@ fn ping_with(old: &str, new: &str) -> Result<String> {
 #[test]
 fn a_description_that_does_not_fit_is_refused_with_the_name() {
     for (old, new, why) in [
-        ("\"on_pong\"", "\"on_pang\"", "courses/ping/reference/lib.rs: there is no function `on_pang`"),
+        (
+            "\"on_pong\"",
+            "\"on_pang\"",
+            "teaching/courses/ping/reference/lib.rs: there is no function `on_pang`",
+        ),
         ("\"on_pong\"", "\"on_ping\"", "two functions are called on_ping"),
         ("reference/lib.rs", "reference/gone.rs", "reference/gone.rs is no source file"),
         ("name = \"it_survives_faults\"", "name = \"it_lives\"", "judge.rs needs one function `it_lives`"),
@@ -75,6 +79,6 @@ fn a_description_that_does_not_fit_is_refused_with_the_name() {
         ("points = 10", "pints = 10", "unknown field `pints`"),
     ] {
         let error = ping_with(old, new).expect_err(new).to_string();
-        assert!(error.starts_with("courses/ping/lab.toml: ") && error.contains(why), "{error}");
+        assert!(error.starts_with("teaching/courses/ping/lab.toml: ") && error.contains(why), "{error}");
     }
 }

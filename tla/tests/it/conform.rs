@@ -13,8 +13,6 @@ use synod_protocol::Node;
 use synod_simulator::Fault;
 use synod_tla::{Followed, Original, Shelf, follow};
 
-use crate::support;
-
 /// Runs that are recorded.
 pub(crate) struct Runs {
     /// Without `SYNOD_SEEDS`.
@@ -193,7 +191,7 @@ pub(crate) fn run_with<A: Conforms>(
     let nodes = runs.nodes[seed as usize % runs.nodes.len()];
     let sim_time = setting.time.max(Duration::from_secs(3));
     let size = Usual { nodes, clients: 3, operations: runs.operations, sim_time, scenario: None };
-    let mut harness = support::config::<A>(seed, &size, runs.faults);
+    let mut harness = synod_lab_checks::config::<A>(seed, &size, runs.faults);
     for (name, value) in setting.set {
         harness.set_knob(name, value).expect("there is such a knob");
     }

@@ -23,10 +23,7 @@ use synod_protocol::{Algorithm, Node, Nodes, Observer, Step, Violation};
 use synod_simulator::{Fault, from_json};
 use synod_tla::{Followed, Original, Shelf, follow};
 
-use crate::{
-    conform::{Runs, Setting, are_behaviours_under},
-    support,
-};
+use crate::conform::{Runs, Setting, are_behaviours_under};
 
 /// For each algorithm: the edits that find something to change in its run, beyond [`EVERYWHERE`].
 macro_rules! algorithms {
@@ -213,7 +210,7 @@ fn short_runs_conform<A: Conforms>(nodes: &'static [u32]) {
 fn recorded<A: Conforms>(nodes: u32, faults: &[Fault]) -> Vec<Json> {
     let size = Usual { nodes, clients: 3, operations: 24, sim_time: Duration::from_secs(2), scenario: None };
     let (mut harness, recorder) =
-        (support::config::<A>(3, &size, faults), RefCell::new(Recorder(Vec::new())));
+        (synod_lab_checks::config::<A>(3, &size, faults), RefCell::new(Recorder(Vec::new())));
     for (name, value) in CRASHES.iter().filter(|_| !faults.is_empty()) {
         harness.set_knob(name, value).expect("there is such a knob");
     }

@@ -6,11 +6,6 @@ mod edits;
 mod constants;
 mod follow;
 
-// Runs are configured as those of the crate `tests` are.
-#[allow(dead_code, reason = "the crate `tests` uses the rest")]
-#[path = "../../../tests/it/support.rs"]
-mod support;
-
 // Runs of the real code are behaviours of their specs, and corrupted copies of them are not.
 mod conform;
 mod raft_conform;

@@ -21,10 +21,10 @@ use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance}
 use synod_telemetry::Narrator;
 
 use crate::{
+    Invariants, Simulated, Usual,
     film::{Captions, Holds, Roles},
     load::{Load, Words},
     promise::Promise,
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

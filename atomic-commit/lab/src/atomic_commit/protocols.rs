@@ -12,7 +12,7 @@ use synod_simulator::{Draws, Fault};
 use synod_telemetry::Verdict;
 
 use super::Commit;
-use crate::simulated::Usual;
+use crate::Usual;
 
 /// What the lab has to know of a single protocol. Everything else is the same for all three, in the folder's `mod.rs`.
 pub trait CommitProtocol: Protocol<Message: fmt::Display> {

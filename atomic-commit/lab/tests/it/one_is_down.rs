@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
-use synod_lab::atomic_commit::{Commit, CommitProtocol};
+use synod_atomic_commit_lab::atomic_commit::{Commit, CommitProtocol};
+use synod_lab_checks::{config, run, size};
 use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Step, Violation, What};
 use synod_simulator::{Action, Fault, Moment, Scenario, Who};
-
-use crate::support::{config, run, size};
 
 const DOWN: NodeId = NodeId(3);
 const SECOND: Duration = Duration::from_secs(1);

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_atomic_commit::two_phase::TwoPhase;
-use synod_lab::atomic_commit::Commit;
+use synod_atomic_commit_lab::atomic_commit::Commit;
+use synod_lab_checks::{size, spans};
 use synod_simulator::Fault;
 use synod_telemetry::span::{Kind, Span};
-
-use crate::{spans::spans, support::size};
 
 type Algo = Commit<TwoPhase>;
 

@@ -16,9 +16,8 @@ use synod_simulator::{Disagreement, Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
-    differing,
+    Invariants, Simulated, Usual, differing,
     film::{Holds, MOST_CELLS, Rank, Role, Roles, Row},
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

@@ -1,43 +1,11 @@
-//! Nodes are down for a while under a steady load. When they are back, clients are answered as before, and the load goes on.
+//! A server is down for a while under a steady load.
 use std::time::Duration;
 
-use synod_lab::{
-    broadcast::{Broadcast, BroadcastNode},
-    mapreduce::MapReduce,
-};
-use synod_protocol::{NodeId, Nodes, Observer, Step, Time, Violation};
-use synod_simulator::{Action, Config, Fault, Moment, Scenario, Who};
-
-use crate::support::{config, run, size};
+use synod_broadcast_lab::broadcast::{Broadcast, BroadcastNode};
+use synod_lab_checks::{config, down, run, size};
+use synod_protocol::{NodeId, Nodes, Observer, Step, Violation};
 
 const SECOND: Duration = Duration::from_secs(1);
-
-/// These nodes are down for so long, from the second second on, and nothing else ever strikes.
-fn down(config: Config, nodes: &[u32], lasts: Duration) -> Config {
-    let crash = |node| Action::new(Fault::Crash, lasts..lasts).who(Who::Node(NodeId(node)));
-    let scenario = Scenario::new("down").at(Moment::After(SECOND), nodes.iter().map(|node| crash(*node)));
-    config.with_scenario(scenario)
-}
-
-/// While two of three workers are down, clients ask for more than the third one can do, and give up after four seconds. The workers are back,
-/// and soon most clients are answered: nobody works first for all those who have gone.
-#[test]
-fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
-    let mut config = down(config::<MapReduce>(1, &size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
-    config.clients = 44;
-    let outcome = run::<MapReduce>(&config, &mut ());
-    assert_eq!(outcome.violation, None);
-    let answered = |from: u64, to: u64| {
-        let span = Time(from * 1_000_000_000)..Time(to * 1_000_000_000);
-        let calls: Vec<_> = outcome.calls.iter().filter(|call| span.contains(&call.called)).collect();
-        calls.iter().filter(|call| call.returned.is_some()).count() * 100 / calls.len()
-    };
-    let (down, back) = (answered(5, 9), answered(14, 16));
-    assert!(
-        down > 30 && back > 60,
-        "{down} % were answered while the workers were down, and {back} % afterwards"
-    );
-}
 
 /// How many messages n3 lacks that n1 has, at the end of each second.
 #[derive(Default)]

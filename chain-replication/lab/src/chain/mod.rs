@@ -23,19 +23,18 @@ use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance}
 use synod_telemetry::Narrator;
 
 use crate::{
+    ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    confirmed_reads::ConfirmedReads,
     film::{Captions, Holds, Plain},
     key_value,
     load::{Load, Words},
     promise::Promise,
-    simulated::{Invariants, Simulated},
     summary::Summary,
 };
 
 mod situations;
 mod story;
-pub(crate) mod rows;
+pub mod rows;
 mod spans;
 mod scopes;
 mod conform;
@@ -254,20 +253,5 @@ impl<R: Answered> Replicates for ChainReplication<R> {
 
     fn answers_dirty(event: &ChainEvent) -> bool {
         matches!(event, ChainEvent::AnsweredReads { dirty: 1.., .. })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Of three servers none can be spared if a chain of three is the shortest that answers. The master never can be.
-    #[test]
-    fn as_many_are_needed_as_the_least_chain_has() {
-        let of_three = |least| Chain::needed(&Config { least, ..Chain::config(4) });
-        assert_eq!([of_three(1), of_three(2), of_three(3)], [Some(2), Some(3), Some(4)]);
-        for nodes in 1..9 {
-            assert!(Craq::needed(&Craq::config(nodes)) <= Craq::tolerance(nodes).needed, "{nodes} nodes");
-        }
     }
 }

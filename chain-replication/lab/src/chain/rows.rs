@@ -5,7 +5,7 @@ use crate::{
     key_value::short,
 };
 
-pub(crate) fn store_and_updates(node: &ChainNode) -> Vec<Row> {
+pub fn store_and_updates(node: &ChainNode) -> Vec<Row> {
     let store = node.state_machine();
     let pair = |key| Some(format!("{}={}", short::name(key), store.get(key)?));
     let first = node.acked().next().0;

@@ -12,7 +12,7 @@ use synod_protocol::{Answer, Caller, Effect, Input, NodeId, Nodes, Place, StateM
 
 use super::ChainNode;
 use crate::{
-    simulated::in_words,
+    in_words,
     summary::{Line, Summary},
 };
 

@@ -1,11 +1,10 @@
 //! The spans of a write say what the paper says of it: one trace, from the head to the tail, server by server.
-use synod_lab::chain::Chain;
+use synod_chain_replication_lab::chain::Chain;
+use synod_lab_checks::{size, spans};
 use synod_telemetry::{
     Spans,
     span::{Span, Trace},
 };
-
-use crate::{spans::spans, support::size};
 
 #[test]
 fn a_write_is_one_trace_from_the_head_to_the_tail() {

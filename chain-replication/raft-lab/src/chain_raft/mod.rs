@@ -25,13 +25,13 @@ use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance}
 use synod_telemetry::Narrator;
 
 use crate::{
+    Invariants, Simulated,
     chain::Chain,
     film::{Captions, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
     raft::Raft,
-    simulated::{Invariants, Simulated},
     summary::Summary,
 };
 

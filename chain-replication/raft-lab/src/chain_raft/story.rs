@@ -6,7 +6,7 @@ use synod_raft::RaftEvent;
 use super::node::{ChainRaftNode, Event};
 use crate::{
     chain::{ChainNode, ChainSummary},
-    simulated::in_words,
+    in_words,
     summary::{Line, Summary},
 };
 

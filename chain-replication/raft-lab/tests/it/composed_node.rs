@@ -8,8 +8,8 @@ use proptest::{collection::vec, prelude::*, sample::select};
 use synod_chain_replication::{
     self as chain, Ask, Body, ChainEvent, ChainMessage, Change, Configuration, Entry, Epoch, Index, Round,
 };
+use synod_chain_replication_raft_lab::chain_raft::{self, ChainRaft, Event, MASTER, Message, Server};
 use synod_kv::{Command, Store, Value};
-use synod_lab::chain_raft::{self, ChainRaft, Event, MASTER, Message, Server};
 use synod_protocol::{
     Algorithm, Caller, ClientId, Effect, Effects, Input, NodeId, Replicated, Shared, Time,
     by_hand::alone::{self, survives},

@@ -2,8 +2,8 @@
 //!
 //! n1 to n3 are the masters, and n4 to n6 the chain.
 use synod_chain_replication::{self as chain, RoleName};
+use synod_chain_replication_raft_lab::chain_raft::{ChainRaft, ChainRaftNode, Config, Message, Timer};
 use synod_kv::{Command, Output, Store, Value};
-use synod_lab::chain_raft::{ChainRaft, ChainRaftNode, Config, Message, Timer};
 use synod_protocol::{Algorithm, Answer, Caller, NodeId, by_hand};
 use synod_raft::{self as raft, Body, Outcome, RaftMessage};
 

@@ -2,7 +2,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
-use synod_lab::Entry;
+use synod_lab_core::Entry;
 
 use super::{Faults, Files, Knob, SpanDetail, algorithm, faults, files, knob_of_a_run, seed, span, whole};
 use crate::exit;

@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use synod_protocol::NodeId;
 
-use synod_lab::comparison::{Contestant, Load, Measured, Victim};
+use synod_lab_core::comparison::{Contestant, Load, Measured, Victim};
 
 use super::on_all_cores;
 

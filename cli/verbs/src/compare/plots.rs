@@ -3,7 +3,7 @@ use std::{ops::Range, time::Duration};
 
 use synod_protocol::Time;
 
-use synod_lab::comparison::by_piece;
+use synod_lab_core::comparison::by_piece;
 
 use super::{
     Figures, Measured, Side,

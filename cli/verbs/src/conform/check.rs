@@ -10,7 +10,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::Value as Json;
 use synod_tla::{Followed, Shelf, export_for_tlc, follow_telling};
 
-use synod_lab::{Spec, conform::recorded::Recorded};
+use synod_lab_core::{Spec, conform::recorded::Recorded};
 
 use super::ConformArgs;
 use crate::{

@@ -10,7 +10,7 @@ use std::{
 use anstream::println;
 use anyhow::anyhow;
 use clap::Args;
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     again::{program, word},
     styles::{BAD, BOLD, DIM, GOOD},

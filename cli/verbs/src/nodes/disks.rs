@@ -1,7 +1,7 @@
 //! Lost disks of real nodes: the settings that they call for, which nodes can survive one, and the advice for those that cannot.
 use anyhow::anyhow;
 use serde_json::Value as Json;
-use synod_lab::Entry;
+use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{Error, LogError};
 use synod_simulator::Fault;

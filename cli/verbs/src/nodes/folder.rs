@@ -9,7 +9,7 @@ use std::{
 use anstream::eprintln;
 use anyhow::anyhow;
 use clap::Args;
-use synod_lab::{Entry, node_knobs};
+use synod_lab_core::{Entry, node_knobs};
 use synod_protocol::NodeId;
 use synod_runtime::{Config, Launch, Member, certs};
 use synod_telemetry::live::{Exporter, Target};

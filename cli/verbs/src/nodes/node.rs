@@ -3,7 +3,7 @@ use std::{env, time::Duration};
 
 use anyhow::anyhow;
 use clap::Args;
-use synod_lab::Entry;
+use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
     ConfigFile, NodeOptions,

@@ -8,9 +8,9 @@ use anstream::println;
 use anyhow::anyhow;
 use bytesize::ByteSize;
 use clap::Subcommand;
-use synod_lab::{
+use synod_lab_core::{
     again::{program, word},
-    restore::{RESTORABLE, Restorable},
+    restore::Restorable,
 };
 use synod_protocol::NodeId;
 use synod_runtime::{
@@ -64,12 +64,12 @@ pub(super) fn carry_out(task: &Task, config: &ConfigArg, timeout: Duration) -> R
 }
 
 pub(super) fn find(algorithm: &str) -> Option<&'static Restorable> {
-    RESTORABLE.iter().find(|it| it.name == algorithm)
+    crate::algorithms::listing(algorithm)?.restorable.as_ref()
 }
 
 fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
     find(algorithm).ok_or_else(|| {
-        let names: Vec<_> = RESTORABLE.iter().map(|it| it.name).collect();
+        let names: Vec<_> = crate::algorithms::listings().iter().filter_map(|it| it.restorable.and(Some(it.entry.name()))).collect();
         let names = if names.is_empty() { "no algorithm".to_owned() } else { names.join(", ") };
         Failure::usage(anyhow!(
             "a cluster of {} cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for \
@@ -118,7 +118,7 @@ fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salva
     let kind = source.taken.map_or("the data folder of".to_owned(), |taken| {
         format!("a backup of {} from", humantime::format_rfc3339_seconds(taken))
     });
-    println!("{} is {kind} n{node} of the {} cluster {cluster}", path.display(), algorithm.name);
+    println!("{} is {kind} n{node} of the {} cluster {cluster}", path.display(), source.identity.algorithm);
     println!(
         "keys: {}; up to {}; digest {:016x}",
         grouped(salvaged.keys),
@@ -130,10 +130,11 @@ fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salva
 
 fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {
     let (config, source) = (config_arg.read()?, Source::open(path)?);
-    let algorithm = restorable(&source.identity.algorithm)?;
-    let absent = || Failure::usage(anyhow!("this program runs no nodes of {}", algorithm.name));
+    let name = &source.identity.algorithm;
+    let algorithm = restorable(name)?;
+    let absent = || Failure::usage(anyhow!("this program runs no nodes of {name}"));
     let place = config_arg.path().display().to_string();
-    let node_config = settings(algorithms::find(algorithm.name).ok_or_else(absent)?, &config, &place)?;
+    let node_config = settings(algorithms::find(name).ok_or_else(absent)?, &config, &place)?;
     let mut ids: Vec<_> = match ids {
         [] => config.nodes.iter().map(|node| node.id).collect(),
         ids => ids.iter().copied().map(NodeId).collect(),
@@ -147,7 +148,7 @@ fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failu
     if source.taken.is_none() {
         println!("A single folder lacks the writes that were acknowledged without its node.");
     }
-    let start = format!("{} node {} --id N --config {}", program(), algorithm.name, word(&place));
+    let start = format!("{} node {name} --id N --config {}", program(), word(&place));
     println!("When all nodes are restored from this source, start each: {start}");
     Ok(())
 }

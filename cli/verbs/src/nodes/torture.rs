@@ -11,7 +11,7 @@ use anstream::{eprintln, println};
 use anyhow::anyhow;
 use clap::Args;
 use serde_json::json;
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     promise::Judged,
     real,

@@ -12,7 +12,7 @@ use serde_json::json;
 use synod_tla::{Engine, Model, Outcome, Refusal, Shelf, TlaError, Verdict, Violation, When};
 
 use super::{SpecArgs, actions, film::Filmed, value::Value};
-use synod_lab::sweep::hunt::hunt;
+use synod_lab_core::sweep::hunt::hunt;
 
 use crate::{
     algorithms,

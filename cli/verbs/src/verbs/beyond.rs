@@ -1,5 +1,5 @@
 //! Says of a violation that it is no bug: it took faults for which the algorithm is not made.
-use synod_lab::Entry;
+use synod_lab_core::Entry;
 use synod_simulator::{Counts, Fault};
 
 /// Says what the algorithm promises, and which faults went beyond that in these runs. Returns `None` if the algorithm is made for all

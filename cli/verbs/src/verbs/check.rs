@@ -9,7 +9,7 @@ use std::{
 
 use anstream::{eprintln, print, println};
 use indicatif::{ProgressBar, ProgressStyle};
-use synod_lab::{
+use synod_lab_core::{
     Check, Entry,
     explore::{Exploration, Listed, Options},
     styles::count,

@@ -11,7 +11,7 @@ use std::{
 use anstream::{eprintln, print, println};
 use anyhow::{Context, anyhow, bail};
 use serde_json::{Value, json};
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     draw::{Overrides, draw},
     sweep::plan::Seeds,

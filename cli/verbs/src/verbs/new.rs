@@ -7,7 +7,7 @@ use std::{
 use anstream::println;
 use anyhow::anyhow;
 use clap::Args;
-use synod_lab::again::word;
+use synod_lab_core::again::word;
 
 use crate::{
     exit::{self, Exit},
@@ -104,7 +104,7 @@ fn dependency(args: &NewArgs) -> Result<String, Failure> {
     if let Some(url) = &args.git {
         return Ok(format!("synod = {{ git = {} }}\n", quoted(url)));
     }
-    let built_from = || Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let built_from = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let checkout = args.path.clone().unwrap_or_else(built_from);
     let library = checkout.join("synod").canonicalize().ok().filter(|it| it.join("Cargo.toml").is_file());
     match (library, &args.path) {

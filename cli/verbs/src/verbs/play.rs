@@ -8,7 +8,7 @@ use std::{
 
 use anstream::{eprintln, println};
 use clap::Args;
-use synod_lab::{
+use synod_lab_core::{
     Counterexample,
     counterexample::{
         Course,
@@ -95,7 +95,9 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
 }
 
 /// What is played, and what happened before.
-fn subject_and_beginning(args: &PlayArgs) -> Result<(&'static synod_lab::Subject, Counterexample), Failure> {
+fn subject_and_beginning(
+    args: &PlayArgs,
+) -> Result<(&'static synod_lab_core::Subject, Counterexample), Failure> {
     let usage = |why: String| Failure::usage(anyhow::anyhow!(why));
     if let Some(entry) = algorithms::find(&args.what) {
         if args.step.is_some() {

@@ -4,7 +4,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use anstream::println;
 use clap::Args;
 use serde_json::json;
-use synod_lab::{
+use synod_lab_core::{
     Counterexample,
     counterexample::{MOST_ROWS, replay::Until},
     state,
@@ -64,7 +64,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     let found = Counterexample::read(subject, &mut open(&file)?, edited).map_err(Failure::of_file(&file))?;
     if walk {
         let (mut input, mut out) = (std::io::stdin().lock(), anstream::stdout().lock());
-        return match synod_lab::walk(subject, &found, &mut input, &mut out) {
+        return match synod_lab_core::walk(subject, &found, &mut input, &mut out) {
             // A closed pipe is no error: the reader has seen enough.
             Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::environment(error)),
             _ => Ok(Exit::Holds),

@@ -9,7 +9,7 @@ use std::{
 use anstream::{eprintln, print, println};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::Value as Json;
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     record::{Limit, Wanted},
 };
@@ -102,7 +102,7 @@ fn simulate(
     config: &Config,
     node: &Json,
     verbose: bool,
-) -> Result<synod_lab::run::Run, Failure> {
+) -> Result<synod_lab_core::run::Run, Failure> {
     // The bar counts virtual milliseconds. It is shown only on a terminal.
     let bar = match is_terminal() {
         true => {

@@ -7,7 +7,7 @@ use std::{
 use anstream::println;
 use clap::Args;
 use serde_json::json;
-use synod_lab::{
+use synod_lab_core::{
     Counterexample, Entry,
     counterexample::{
         Course, MOST_ROWS,

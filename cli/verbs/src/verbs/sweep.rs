@@ -10,7 +10,7 @@ use std::{
 use anstream::{eprintln, println};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
-use synod_lab::{
+use synod_lab_core::{
     Entry,
     draw::{Overrides, draw},
     node_knobs,

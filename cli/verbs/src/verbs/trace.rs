@@ -6,7 +6,7 @@ use std::{
 
 use clap::Args;
 use serde_json::json;
-use synod_lab::{
+use synod_lab_core::{
     again::{program, word},
     causality::{Causality, Event, Order, Unordered, name},
     styles::{BOLD, DIM, count},

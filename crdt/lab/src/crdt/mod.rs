@@ -20,10 +20,9 @@ use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tol
 use synod_telemetry::Narrator;
 
 use crate::{
-    differing,
+    Invariants, Simulated, Usual, differing,
     film::{Captions, Holds, Plain, Rank, Role, Roles},
     load::{Load, Words},
-    simulated::{Invariants, Simulated, Usual},
 };
 
 mod clients;

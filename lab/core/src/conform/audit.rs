@@ -272,12 +272,12 @@ fn digest(value: &impl Hash) -> u64 {
 }
 
 /// A call, as a breach names it: `c1#4`.
-pub(crate) fn call(Caller { client, number, .. }: Caller) -> String {
+pub fn call(Caller { client, number, .. }: Caller) -> String {
     format!("{client}#{number}")
 }
 
 /// A value as the trace has it. A long one is cut short.
-pub(crate) fn shown(value: &impl Serialize) -> String {
+pub fn shown(value: &impl Serialize) -> String {
     cut_short(serde_json::to_string(value).unwrap_or_default())
 }
 
@@ -290,8 +290,7 @@ fn cut_short(text: String) -> String {
 }
 
 /// Compares a reply with what is due.
-#[cfg(feature = "raft")]
-pub(crate) fn differs<T: Serialize + PartialEq>(caller: Caller, told: &T, due: &T) -> Result<(), String> {
+pub fn differs<T: Serialize + PartialEq>(caller: Caller, told: &T, due: &T) -> Result<(), String> {
     if told == due {
         return Ok(());
     }
@@ -299,8 +298,7 @@ pub(crate) fn differs<T: Serialize + PartialEq>(caller: Caller, told: &T, due: &
 }
 
 /// Does the same as [`differs`], with a result for each request that was made under the call's number.
-#[cfg(feature = "algorithms")]
-pub(crate) fn is_among<T: Serialize + PartialEq>(
+pub fn is_among<T: Serialize + PartialEq>(
     caller: Caller,
     told: &T,
     due: impl Iterator<Item = T>,

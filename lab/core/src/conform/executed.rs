@@ -11,7 +11,7 @@ use super::audit::{Context, call, differs, shown};
 
 /// An entry of a log, as far as clients can tell.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Entry {
+pub enum Entry {
     Nothing,
     /// A call. One without a command is not about the store, and uses up its number all the same.
     Call(ClientId, u64, Option<Command>),
@@ -20,7 +20,7 @@ pub(crate) enum Entry {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Executed {
+pub struct Executed {
     log: Vec<Committed>,
     state: State,
     /// How many entries each server knows to be committed.
@@ -54,7 +54,7 @@ struct State {
 
 impl Executed {
     /// The server commits up to this index. `entry` reads its records, and has nothing where a snapshot has replaced them.
-    pub(crate) fn commit<N: Node>(
+    pub fn commit<N: Node>(
         &mut self,
         at: &Context<'_, N>,
         up_to: u64,
@@ -92,14 +92,14 @@ impl Executed {
     }
 
     /// A step is over, after which the server knows so many entries to be committed. A boot and a snapshot change that too.
-    pub(crate) fn stepped<N: Node>(&mut self, at: &Context<'_, N>, known: u64) {
+    pub fn stepped<N: Node>(&mut self, at: &Context<'_, N>, known: u64) {
         self.known.insert(at.node, known);
         if let Some(Input::Request(caller, _)) = at.input {
             self.floors.entry((caller.client, caller.number)).or_insert(self.log.len() as u64);
         }
     }
 
-    pub(crate) fn crashed(&mut self, node: NodeId, survived: u64) {
+    pub fn crashed(&mut self, node: NodeId, survived: u64) {
         self.known.remove(&node);
         for committed in self.log.iter_mut().filter(|it| it.by.0 == node && it.by.1 > survived) {
             committed.may_be_undone = true;
@@ -107,12 +107,7 @@ impl Executed {
     }
 
     /// Judges the answer to a call that goes through the log. `told` is `None` for a call that is not about the store.
-    pub(crate) fn answers_write(
-        &self,
-        node: NodeId,
-        caller: Caller,
-        told: Option<&Output>,
-    ) -> Result<(), String> {
+    pub fn answers_write(&self, node: NodeId, caller: Caller, told: Option<&Output>) -> Result<(), String> {
         match self.state.results.get(&(caller.client, caller.number)) {
             Some((index, due)) if *index <= self.known(node) => differs(caller, &told, &due.as_ref()),
             _ => Err(format!("answers {} before it knows that the call is committed", call(caller))),
@@ -120,7 +115,7 @@ impl Executed {
     }
 
     /// Judges the answer to a read. The value is one that its key had between the first try of the read and the server's commit index.
-    pub(crate) fn answers_read<'c>(
+    pub fn answers_read<'c>(
         &self,
         node: NodeId,
         caller: Caller,
@@ -141,13 +136,7 @@ impl Executed {
     }
 
     /// The value that a read returns at a server that also applies these updates, which are not committed.
-    #[cfg(feature = "algorithms")]
-    pub(crate) fn read_ahead<'c>(
-        &self,
-        node: NodeId,
-        key: Key,
-        ahead: impl Iterator<Item = &'c Command>,
-    ) -> Output {
+    pub fn read_ahead<'c>(&self, node: NodeId, key: Key, ahead: impl Iterator<Item = &'c Command>) -> Output {
         let mut store = Store::default();
         if let Output::Value(Some(value)) = self.state.read(key, self.known(node)) {
             store.apply(&Command::Put { key, value });
@@ -157,7 +146,7 @@ impl Executed {
     }
 
     /// Judges the answer that a client's session has expired.
-    pub(crate) fn denies(&self, caller: Caller) -> Result<(), String> {
+    pub fn denies(&self, caller: Caller) -> Result<(), String> {
         match self.state.expired_up_to {
             Some(last) if caller.client <= last => Ok(()),
             _ => Err(format!("tells {} that its session has expired, which it has not", caller.client)),
@@ -220,12 +209,12 @@ impl State {
 }
 
 /// The specs and this module know reads of one key only, and would reject the right answer to a listing.
-pub(crate) fn unknown_command(command: &Command) -> Option<&'static str> {
+pub fn unknown_command(command: &Command) -> Option<&'static str> {
     matches!(command, Command::List { .. }).then_some("a client lists keys")
 }
 
 /// Judges a call in a record: a client has to have made it, with this very request.
-pub(crate) fn was_asked<R: serde::Serialize>(
+pub fn was_asked<R: serde::Serialize>(
     client: ClientId,
     number: u64,
     stored: &R,
@@ -239,6 +228,6 @@ pub(crate) fn was_asked<R: serde::Serialize>(
 }
 
 /// Says that a read is answered outside the actions that confirm reads.
-pub(crate) fn unconfirmed(caller: Caller) -> String {
+pub fn unconfirmed(caller: Caller) -> String {
     format!("answers the read {} in no action that answers reads", call(caller))
 }

@@ -30,7 +30,7 @@ pub(super) fn text(found: &Counterexample, subject: &Subject, found_by: Option<&
     let name = if name.starts_with(|c: char| c.is_ascii_digit()) { format!("in_{name}") } else { name };
     let seed = found.seed.map(|seed| format!("_seed_{seed}")).unwrap_or_default();
     let file = found.text(subject);
-    let path = (subject.path)().replace("synod_lab::", "synod::");
+    let path = public_path((subject.path)());
     // The raw string needs more `#` signs than follow any quotation mark in the file.
     let fence = (1..).map(|count| "#".repeat(count)).find(|fence| !file.contains(&format!("\"{fence}")));
     let fence = fence.unwrap_or_default();
@@ -39,4 +39,20 @@ pub(super) fn text(found: &Counterexample, subject: &Subject, found_by: Option<&
          synod::holds::<{path}>(FOUND).expect(\"it ends well\");\n}}\n"
     );
     text
+}
+
+/// The crate `synod` re-exports the modules of all lab crates, so a test needs no other dependency to name their types.
+fn public_path(type_name: &str) -> String {
+    let is_lab_crate = |word: &str| word.starts_with("synod_") && word.ends_with("_lab::");
+    let words = type_name.split_inclusive(['<', ' ']).flat_map(|path| path.split_inclusive("::"));
+    words.map(|word| if is_lab_crate(word) { "synod::" } else { word }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn types_of_lab_crates_are_named_through_synod() {
+        let path = super::public_path("synod_a_b_lab::a::A<synod_a::b::B, my_lab::C, synod_c_lab::c::C>");
+        assert_eq!(path, "synod::a::A<synod_a::b::B, my_lab::C, synod::c::C>");
+    }
 }

@@ -8,17 +8,17 @@ use synod_protocol::{ClientId, Digest, NodeId, StateMachine, weight};
 use synod_runtime_driver::{FirstRecords, Salvaged};
 
 /// The puts are the calls of this client. No cluster has a node 0, so no real call has this client.
-pub(super) const CLIENT: ClientId = ClientId::of_node(NodeId(0));
+pub const CLIENT: ClientId = ClientId::of_node(NodeId(0));
 /// A record takes no further put when it has so many bytes.
 const RECORD_BYTES: usize = 1 << 20;
 
 /// Puts with their numbers, which count from 1. A put's number is also its place in the new log.
-pub(super) type Batch = Vec<(u64, Command)>;
+pub type Batch = Vec<(u64, Command)>;
 
 /// Writes the batches as the first records of one node of a cluster with these settings.
-pub(super) type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
+pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
 
-pub(super) fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
+pub fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
     // Only a store from before there were names can be above the limit. With names, it would refuse some of its own puts.
     let (pairs, keeps_names) = (store.snapshot(), store.bytes() <= Store::MOST_BYTES);
     let mut digest = Digest::new(0);
@@ -58,6 +58,6 @@ fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
 }
 
 /// Makes a read of any key, in the JSON of an algorithm's requests.
-pub(super) fn read<R: From<Command> + Serialize>() -> String {
+pub fn read<R: From<Command> + Serialize>() -> String {
     serde_json::to_string(&R::from(Command::Get { key: 0 })).unwrap_or_default()
 }

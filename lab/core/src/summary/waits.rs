@@ -5,7 +5,7 @@ use synod_protocol::{Answer, Caller, ClientId, Node, NodeId, Step, Time, What};
 
 /// Follows the calls of all clients, and remembers the longest wait over a change of leader.
 #[derive(Debug)]
-pub(crate) struct Waits<R> {
+pub struct Waits<R> {
     /// The open call of each client.
     open: BTreeMap<ClientId, Call<R>>,
     leader: Option<NodeId>,
@@ -38,7 +38,7 @@ impl<R> Default for Waits<R> {
 }
 
 impl<R: Clone> Waits<R> {
-    pub(crate) fn watch<N: Node<Request = R>>(&mut self, step: &Step<'_, N>) {
+    pub fn watch<N: Node<Request = R>>(&mut self, step: &Step<'_, N>) {
         self.now = step.at;
         match &step.what {
             // A client that tries again still waits for the same answer.
@@ -56,7 +56,7 @@ impl<R: Clone> Waits<R> {
     }
 
     /// This node leads from now on.
-    pub(crate) fn leads(&mut self, node: NodeId) {
+    pub fn leads(&mut self, node: NodeId) {
         if let Some(before) = self.leader.replace(node).filter(|before| *before != node) {
             self.open.values_mut().for_each(|call| {
                 call.change.get_or_insert((before, node));
@@ -84,7 +84,7 @@ impl<R: Clone> Waits<R> {
     }
 
     /// The longest wait, in a line below `summary`, if anybody waited while the leader changed. `said` puts a request into words.
-    pub(crate) fn below(&self, summary: String, said: fn(&R) -> String) -> String {
+    pub fn below(&self, summary: String, said: fn(&R) -> String) -> String {
         match self.in_a_line(said) {
             Some(line) => format!("{summary}\n{line}"),
             None => summary,

@@ -17,9 +17,9 @@ use synod_simulator::{Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
+    Invariants, Simulated, Usual,
     film::{Rank, Role, Roles},
     promise::Promise,
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 
@@ -29,8 +29,6 @@ mod story;
 mod spans;
 mod scopes;
 mod conform;
-#[cfg(test)]
-mod tests;
 
 pub use spans::MapReduceNarrator;
 pub use story::MapReduceSummary;

@@ -5,7 +5,7 @@ use synod_protocol::{NodeId, Time};
 
 use super::MapReduceNode;
 use crate::{
-    simulated::in_words,
+    in_words,
     styles::count,
     summary::{Line, Summary},
 };

@@ -11,8 +11,10 @@ use synod_mapreduce::{
 use synod_protocol::{Algorithm as _, Effect, NodeId, Nodes, Observer, Step, Time, Violation};
 use synod_simulator::{Config, Fault, LivenessGoal};
 
-use super::{MapReduce, MapReduceNode, clients::Output};
-use crate::{Simulated as _, load::Load, simulation_of};
+use synod_lab_core::{Simulated as _, load::Load, simulation_of};
+use synod_mapreduce_lab::mapreduce::{MapReduce, MapReduceNode};
+
+type Output = Vec<(String, String)>;
 
 /// What a run looked like from outside.
 #[derive(Default)]

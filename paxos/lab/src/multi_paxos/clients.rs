@@ -81,7 +81,7 @@ pub(super) fn tolerance(words: &Words, nodes: u32) -> Tolerance {
 
 /// A wish for some of these servers as acceptors. Half of the wishes are for a small quorum in phase 2, and some name the epoch
 /// that they are to follow, which may not be the latest.
-fn wish(servers: u32, draws: &mut Draws) -> Request {
+pub fn wish(servers: u32, draws: &mut Draws) -> Request {
     let mut members: Vec<NodeId> = (1..=servers).map(NodeId).collect();
     draws.shuffle(&mut members);
     members.truncate((u64::from(LEAST) + draws.below(u64::from(servers - LEAST) + 1)) as usize);
@@ -91,38 +91,4 @@ fn wish(servers: u32, draws: &mut Draws) -> Request {
     }
     wish.after = draws.chance(0.3).then(|| 1 + draws.below(4));
     Request::Reconfigure(wish)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use synod_simulator::Site;
-
-    #[test]
-    fn what_is_drawn_is_known() {
-        for (seed, nodes) in (0..50).zip([1, 3, 5, 7].into_iter().cycle()) {
-            let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
-            assert!(load(&drawn_load(nodes, &mut draws)).is_ok());
-        }
-        let refused = |name: &str, value: &str| {
-            let words = Words::from([(name.to_owned(), value.to_owned())]);
-            load(&words).expect_err("it makes no sense").to_string()
-        };
-        assert!(refused("churn", "2").contains("from 3 to 9"));
-        assert!(refused("chrn", "3").contains("values and churn"));
-    }
-
-    /// Whichever acceptors a client asks for: if as many servers are lost as may be, the others have quorums of both phases.
-    #[test]
-    fn a_wish_leaves_what_may_be_lost() {
-        for seed in 0..200 {
-            let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
-            let servers = 3 + (seed % 5) as u32;
-            let Request::Reconfigure(wish) = wish(servers, &mut draws) else { panic!("it is a wish") };
-            let words = Words::from([(CHURN.to_owned(), servers.to_string())]);
-            let lost = servers - tolerance(&words, servers).needed.expect("more than a majority");
-            let left = wish.members.len() - lost as usize;
-            assert!(left >= wish.quorums.phase_1 && left >= wish.quorums.phase_2, "{wish:?}");
-        }
-    }
 }

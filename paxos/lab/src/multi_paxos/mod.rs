@@ -22,13 +22,12 @@ use synod_simulator::{Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
+    ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    confirmed_reads::ConfirmedReads,
     film::{Captions, Holds, Plain},
     key_value, load,
     paxos::larger_than_majority,
     promise::Promise,
-    simulated::{Invariants, Simulated},
     summary::Summary,
 };
 
@@ -40,6 +39,7 @@ mod spans;
 mod scopes;
 mod conform;
 
+pub use clients::wish;
 pub use spans::MultiPaxosNarrator;
 pub use story::MultiPaxosSummary;
 

@@ -11,7 +11,7 @@ use synod_protocol::{NodeId, Nodes, Step, Time};
 
 use super::{MultiPaxos, MultiPaxosNode};
 use crate::{
-    simulated::{Simulated, in_words},
+    Simulated, in_words,
     summary::{Line, Summary, Waits},
 };
 

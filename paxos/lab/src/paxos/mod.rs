@@ -21,9 +21,9 @@ use synod_simulator::{Draws, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
+    Invariants, Simulated, Usual,
     film::{Captions, Holds, Plain},
     promise::Promise,
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

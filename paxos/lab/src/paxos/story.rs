@@ -14,7 +14,7 @@ use synod_protocol::{Effect, NodeId, Nodes, Place, Step, Time, What, majority};
 
 use super::{PaxosNode, Proposal};
 use crate::{
-    simulated::in_words,
+    in_words,
     summary::{Line, Summary},
 };
 

@@ -18,11 +18,10 @@ use synod_simulator::{Draws, KnobError, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
-    ConfirmedReads,
+    ConfirmedReads, Invariants, Simulated, Usual,
     film::{Captions, Holds},
     load::{Load, Words},
     promise::Promise,
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

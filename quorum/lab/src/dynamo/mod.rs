@@ -21,11 +21,11 @@ use synod_simulator::{Disagreement, Draws, Fault, KnobError, Predicates, Repeat,
 use synod_telemetry::Narrator;
 
 use crate::{
+    Invariants, Simulated, Usual,
     film::{Captions, Holds, Rank, Role, Roles},
     key_value::short,
     load::{Load, Words},
     promise::Promise,
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

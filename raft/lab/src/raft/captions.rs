@@ -40,7 +40,7 @@ impl<N: AsServer<Store>> Captions<N> for RaftCaptions<N::Request> {
 }
 
 /// What a message says of the entries that its sender was offered, if it is such a reply.
-pub(crate) fn outcome<C>(message: &RaftMessage<C>) -> Option<Outcome> {
+pub fn outcome<C>(message: &RaftMessage<C>) -> Option<Outcome> {
     match message.body {
         Body::AppendEntriesReply { outcome, .. } => Some(outcome),
         _ => None,
@@ -49,20 +49,15 @@ pub(crate) fn outcome<C>(message: &RaftMessage<C>) -> Option<Outcome> {
 
 /// The servers that lead. No event says that a leader steps down for a later term: it notes that term as any server does.
 #[derive(Debug, Default)]
-pub(crate) struct Leaders(BTreeSet<NodeId>);
+pub struct Leaders(BTreeSet<NodeId>);
 
 impl Leaders {
-    pub(crate) fn booted(&mut self, id: NodeId) {
+    pub fn booted(&mut self, id: NodeId) {
         self.0.remove(&id);
     }
 
     /// `reply` is what the server answers to entries in the same step.
-    pub(crate) fn caption(
-        &mut self,
-        id: NodeId,
-        event: &RaftEvent,
-        reply: Option<Outcome>,
-    ) -> Option<String> {
+    pub fn caption(&mut self, id: NodeId, event: &RaftEvent, reply: Option<Outcome>) -> Option<String> {
         use RaftEvent::*;
         let stops =
             matches!(event, TermAdvanced { .. } | LostQuorum { .. } | DiskHangs { .. } | WasRemoved { .. });

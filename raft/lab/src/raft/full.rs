@@ -9,13 +9,12 @@ use synod_telemetry::Narrator;
 
 use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, clients, rows, situations};
 use crate::{
+    ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    confirmed_reads::ConfirmedReads,
     film::{Captions, Holds},
     key_value::short,
     load::{Load, Words},
     promise::Promise,
-    simulated::{Invariants, Simulated},
     summary::Summary,
 };
 

@@ -20,13 +20,12 @@ use synod_simulator::{Draws, KnobError, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
+    ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    confirmed_reads::ConfirmedReads,
     film::{Captions, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
-    simulated::{Invariants, Simulated},
     summary::Summary,
 };
 
@@ -34,8 +33,8 @@ mod full;
 mod clients;
 mod situations;
 mod story;
-pub(crate) mod captions;
-pub(crate) mod rows;
+pub mod captions;
+pub mod rows;
 mod spans;
 mod scopes;
 mod memory;
@@ -206,7 +205,7 @@ fn renamed_in(what: &What<'_, impl EitherNode>) -> &'static [(&'static str, &'st
 }
 
 /// A server notes the answer to a pre-vote as it notes that to a vote. Only the message tells them apart.
-pub(crate) fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static str)] {
+pub fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static str)] {
     match message.body {
         Body::PreVoteReply { .. } | Body::PreVoteAgainReply { .. } => &[("GotVote", "GotPreVote")],
         _ => &[],

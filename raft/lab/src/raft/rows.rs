@@ -5,7 +5,7 @@ use synod_raft::{Index, Payload, Server};
 use crate::film::{Cell, Row, Status};
 
 /// `written` puts a command into a few characters.
-pub(crate) fn log<S: StateMachine>(server: &Server<S>, written: fn(&S::Command) -> String) -> Vec<Row> {
+pub fn log<S: StateMachine>(server: &Server<S>, written: fn(&S::Command) -> String) -> Vec<Row> {
     let log = server.log();
     vec![Row::log("log", log.base().next().0..=log.last_index().0, &|index| {
         let entry = log.get(Index(index))?;

@@ -7,7 +7,7 @@ use synod_raft::{Denial, Index, RaftEvent, Term};
 
 use super::EitherNode;
 use crate::{
-    simulated::in_words,
+    in_words,
     summary::{Line, Summary, Waits},
 };
 

@@ -1,14 +1,9 @@
 //! Runs of Raft as newcomers see them: `synod run raft --seed N`.
-use std::{fmt::Write as _, num::NonZero, ops::ControlFlow, sync::atomic::AtomicBool, thread};
+use synod_lab_core::Usual;
+use synod_raft_lab::raft::Raft;
+use synod_simulator::Fault;
 
-use synod_lab::{Simulated, Usual, promise::History, raft::Raft, sweep::hunt::hunt};
-use synod_linearizability::{Options, Verdict, check, verify};
-use synod_simulator::{Fault, Liveness, Outcome};
-
-use crate::{
-    support::{config, run, size},
-    sweeps::seeds,
-};
+use synod_lab_checks::{complaint, complaints, config, run, seeds, size};
 
 /// Five nodes under all faults. The runs are shorter than those of the program, unless somebody asked for many.
 #[test]
@@ -49,37 +44,8 @@ fn a_first_run_shows_something() {
     assert!(records_lost > 0, "no crash lost a record");
 }
 
-/// What is wrong with a run, if anything. An order of the calls that explains all answers is followed once more by itself.
-pub(crate) fn complaint<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
-    if let Some(violation) = &outcome.violation {
-        return Some(violation.to_string());
-    }
-    if !matches!(outcome.liveness, Liveness::Live { .. }) {
-        return Some(format!("{:?}", outcome.liveness));
-    }
-    let history = A::promise().history(&outcome.calls).expect("clients call one after the other");
-    let History::Objects(history) = history else {
-        panic!("{} has no history of objects, and is judged by a sweep", A::NAME)
-    };
-    match check(&history, &Options::default().steps(50_000_000)) {
-        Verdict::Linearizable { order } => {
-            let error = verify(&history, &order).err()?;
-            Some(format!("the order that explains it does not: {error}"))
-        }
-        verdict => Some(format!("{verdict:?}")),
-    }
-}
-
 /// Makes the runs of all seeds below `count`, on all cores, and fails if there is a complaint about one.
 fn holds(count: u64, complaint: impl Fn(u64) -> Option<String> + Sync) {
-    let jobs = thread::available_parallelism().map_or(1, NonZero::get);
-    let mut wrong = String::new();
-    hunt(0..count, jobs, &AtomicBool::new(false), &complaint, &mut |seed, complaint| {
-        if let Some(what) = complaint {
-            // A string takes everything.
-            let _ = writeln!(wrong, "seed {seed}: {what}");
-        }
-        ControlFlow::Continue(())
-    });
-    assert!(wrong.is_empty(), "{wrong}");
+    let wrong = complaints(count, &|seed| complaint(seed).map(|what| format!("seed {seed}: {what}")));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

@@ -1,10 +1,10 @@
 //! The spans of a run of Raft say what the run says: every message is there, and elections can be read.
 use std::collections::BTreeSet;
 
-use synod_lab::{Fault, raft::Raft};
+use synod_lab_checks::{size, spans};
+use synod_lab_core::Fault;
+use synod_raft_lab::raft::Raft;
 use synod_telemetry::span::{Kind, Span};
-
-use crate::{spans::spans, support::size};
 
 #[test]
 fn every_message_is_a_span() {

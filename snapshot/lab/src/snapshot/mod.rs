@@ -19,9 +19,8 @@ use synod_snapshot::{Body, Channels, Config, Marks, Pay, Request, Response, Snap
 use synod_telemetry::Narrator;
 
 use crate::{
-    differing,
+    Invariants, Simulated, Usual, differing,
     film::{Captions, Holds, Roles},
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

@@ -20,8 +20,8 @@ use synod_snapshot::stream::{
 use synod_telemetry::Narrator;
 
 use crate::{
+    Invariants, Simulated, Usual,
     film::{Captions, Holds, Roles},
-    simulated::{Invariants, Simulated, Usual},
     summary::Summary,
 };
 

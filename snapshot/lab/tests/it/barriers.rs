@@ -1,9 +1,9 @@
 //! The figures of `snapshot/README.md` keep their shape: a slow mapper makes aligned barriers block, and unaligned ones store.
 use std::{cell::RefCell, time::Duration};
 
-use synod_lab::{Algorithm, Simulated, Usual, simulation, stream::Stream, summary::Storyteller};
-
-use crate::support::config;
+use synod_lab_checks::config;
+use synod_lab_core::{Algorithm, Simulated, Usual, simulation, summary::Storyteller};
+use synod_snapshot_lab::stream::Stream;
 
 /// The means of a checkpoint when each mapper gets about 50 entries a second: how long it takes and blocks, and what it stores.
 fn cost(barriers: &str, skew_ms: u64) -> [f64; 3] {

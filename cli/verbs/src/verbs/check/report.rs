@@ -2,7 +2,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use serde_json::{Value, json};
-use synod_lab::{
+use synod_lab_core::{
     Subject,
     again::{program, word},
     counterexample::MOST_ROWS,

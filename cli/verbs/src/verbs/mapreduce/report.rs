@@ -3,7 +3,7 @@ use std::{io::Write as _, path::Path};
 
 use anstream::println;
 use serde_json::json;
-use synod_lab::styles;
+use synod_lab_core::styles;
 use synod_mapreduce::Phase;
 use synod_mapreduce_files::{Progress, Report, part_of};
 

@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 use synod_film::Film;
-use synod_lab::{
+use synod_lab_core::{
     Counterexample, Subject,
     counterexample::{actions::Line, nothing},
     stage::{GoOn, Missing, Scene, in_words, typed_request},

@@ -1,5 +1,5 @@
 //! Turns the number of a step in a film into the actions that lead to it, so that the stage can go on from there.
-use synod_lab::{
+use synod_lab_core::{
     Counterexample, Subject,
     counterexample::{Course, nothing},
     stage::GoOn,

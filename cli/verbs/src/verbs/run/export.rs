@@ -6,7 +6,7 @@ use std::{
 
 use anstream::eprintln;
 use serde_json::{Value, json};
-use synod_lab::styles::DIM;
+use synod_lab_core::styles::DIM;
 use synod_protocol::Time;
 use synod_telemetry::{
     Spans,

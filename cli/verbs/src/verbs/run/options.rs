@@ -3,7 +3,7 @@ use std::{path::PathBuf, time::Duration};
 
 use anstream::eprintln;
 use serde_json::Value as Json;
-use synod_lab::{
+use synod_lab_core::{
     Entry, Usual, again,
     draw::{Overrides, draw},
     node_knobs,

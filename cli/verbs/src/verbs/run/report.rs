@@ -3,7 +3,7 @@ use std::{fmt::Write as _, path::PathBuf, time::Duration};
 
 use bytesize::ByteSize;
 use serde_json::{Map, Value, json};
-use synod_lab::{
+use synod_lab_core::{
     Entry, again,
     promise::Judged,
     run::Waits,
@@ -22,7 +22,7 @@ pub(super) struct Report {
     pub(super) entry: &'static Entry,
     pub(super) options: Options,
     pub(super) config: Config,
-    pub(super) run: synod_lab::run::Run,
+    pub(super) run: synod_lab_core::run::Run,
     /// The files that were written. `None`: no files were wanted.
     pub(super) written: Option<Vec<Written>>,
     /// What became of the export. `None`: no endpoint was named.

@@ -1,7 +1,8 @@
 //! These tests direct the stage as a lecturer does: they type requests, go step by step, and continue from a step of a film.
 use serde_json::json;
 use synod_film::{Interpreter, Row};
-use synod_lab::{ALGORITHMS, counterexample::Course};
+use synod_lab::ALGORITHMS;
+use synod_lab_core::counterexample::Course;
 use synod_simulator::{Config, Fault};
 use synod_telemetry::trace_file::Reader;
 

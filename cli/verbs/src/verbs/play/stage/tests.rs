@@ -5,7 +5,7 @@ use synod_model_check::{Engine, Limits};
 use synod_simulator::Config;
 
 use super::*;
-use synod_lab::{counterexample::Course, explore::Options};
+use synod_lab_core::{counterexample::Course, explore::Options};
 
 pub(super) fn raft() -> Stage {
     let subject = &ALGORITHMS.iter().find(|entry| entry.name() == "raft").expect("it is registered").subject;
@@ -98,7 +98,7 @@ fn what_was_played_can_be_read_back() {
 
 #[test]
 fn the_columns_say_who_waits_for_whom() {
-    let story = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/stories/2pc-blocked.replay.jsonl");
+    let story = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/stories/2pc-blocked.replay.jsonl");
     let story = std::fs::read(story).expect("the story is in the repository");
     let subject = &ALGORITHMS.iter().find(|entry| entry.name() == "2pc").expect("it is registered").subject;
     let played = Counterexample::read(subject, &mut story.as_slice(), false).expect("it is a replay file");

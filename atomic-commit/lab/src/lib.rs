@@ -1,0 +1,47 @@
+//! Two-phase commit, three-phase commit and Paxos Commit in the lab: what the harnesses need to simulate, model-check, validate and draw them.
+use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
+// The modules below name the generic lab as `crate::…`.
+use synod_lab_core::*;
+
+pub mod atomic_commit;
+
+use atomic_commit::Commit;
+
+/// `synod run 2pc`
+pub const TWO_PHASE: Listing = Listing {
+    other_names: &["2PC", "two-phase-commit"],
+    ..Listing::of(
+        Entry::of::<Commit<TwoPhase>>(
+            "two-phase commit with presumed abort (Mohan, Lindsay & Obermarck 1986)",
+        )
+        .held_to_spec::<Commit<TwoPhase>>()
+        .explored::<Commit<TwoPhase>>(),
+    )
+};
+
+/// `synod run 3pc`
+pub const THREE_PHASE: Listing = Listing {
+    other_names: &["3PC", "three-phase-commit"],
+    ..Listing::of(
+        Entry::of::<Commit<ThreePhase>>(
+            "three-phase commit, for networks that lose nothing in time (Skeen 1981)",
+        )
+        .held_to_spec::<Commit<ThreePhase>>()
+        .explored::<Commit<ThreePhase>>(),
+    )
+};
+
+/// `synod run paxos-commit`
+pub const PAXOS_COMMIT: Listing = Listing::of(
+    Entry::of::<Commit<PaxosCommit>>("Paxos Commit, which no single crash blocks (Gray & Lamport 2006)")
+        .held_to_spec::<Commit<PaxosCommit>>()
+        .explored::<Commit<PaxosCommit>>(),
+);
+
+/// This crate is optimised, so the hot loops are compiled here.
+#[used]
+static HOT: &[fn()] = &[
+    hot::explored::<Commit<TwoPhase>>,
+    hot::explored::<Commit<ThreePhase>>,
+    hot::explored::<Commit<PaxosCommit>>,
+];

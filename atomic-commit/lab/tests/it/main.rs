@@ -1,0 +1,46 @@
+//! Two-phase commit, three-phase commit and Paxos Commit under the simulator and the model checker.
+use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
+use synod_atomic_commit_lab::atomic_commit::Commit;
+use synod_lab_checks as checks;
+
+mod one_is_down;
+mod rows;
+mod spans;
+
+#[test]
+fn a_sweep_of_two_phase_holds() {
+    checks::sweep_holds::<Commit<TwoPhase>>();
+}
+
+#[test]
+fn the_scopes_of_two_phase_are_as_pinned() {
+    checks::scopes_are_as_pinned::<Commit<TwoPhase>>(include_str!("../../scopes/2pc.toml"));
+}
+
+#[test]
+fn a_sweep_of_three_phase_holds() {
+    checks::sweep_holds::<Commit<ThreePhase>>();
+}
+
+#[test]
+fn the_scopes_of_three_phase_are_as_pinned() {
+    checks::scopes_are_as_pinned::<Commit<ThreePhase>>(include_str!("../../scopes/3pc.toml"));
+}
+
+#[test]
+fn a_sweep_of_paxos_commit_holds() {
+    checks::sweep_holds::<Commit<PaxosCommit>>();
+}
+
+#[test]
+fn the_scopes_of_paxos_commit_are_as_pinned() {
+    checks::scopes_are_as_pinned::<Commit<PaxosCommit>>(include_str!("../../scopes/paxos-commit.toml"));
+}
+
+/// The classic counterexample, found and not written down: one side pre-commits and commits, the other aborts.
+#[test]
+fn a_partition_breaks_three_phase_commit() {
+    let violated =
+        checks::swept::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).violated;
+    assert!(violated.iter().any(|violated| violated.property == "AC1 Agreement"), "{violated:?}");
+}

@@ -1,0 +1,39 @@
+//! Chain replication and CRAQ in the lab: what the harnesses need to simulate, model-check, validate and draw them.
+// The modules below name the generic lab as `crate::…`.
+use synod_lab_core::*;
+
+pub mod chain;
+#[cfg(feature = "nodes")]
+pub mod restore;
+
+use chain::{Chain, Craq};
+
+/// `synod run chain`
+pub const CHAIN: Listing = Listing {
+    other_names: &["chain-replication"],
+    #[cfg(feature = "nodes")]
+    restorable: Some(restore::CHAIN),
+    ..Listing::of(
+        Entry::of::<Chain>("updates along a chain, reads at its tail (van Renesse & Schneider 2004)")
+            .held_to_spec::<Chain>()
+            .compared::<Chain>()
+            .explored::<Chain>(),
+    )
+};
+
+/// `synod run craq`
+pub const CRAQ: Listing = Listing {
+    other_names: &["CRAQ"],
+    #[cfg(feature = "nodes")]
+    restorable: Some(restore::CHAIN),
+    ..Listing::of(
+        Entry::of::<Craq>("the same, with reads at every server (Terrace & Freedman 2009)")
+            .held_to_spec::<Craq>()
+            .compared::<Craq>()
+            .explored::<Craq>(),
+    )
+};
+
+/// This crate is optimised, so the hot loops are compiled here.
+#[used]
+static HOT: &[fn()] = &[hot::explored::<Chain>, hot::explored::<Craq>];

@@ -1,0 +1,11 @@
+//! What a run shows in Jaeger at first glance.
+use synod_chain_replication_lab::chain::Chain;
+use synod_lab_checks::has_rows;
+
+#[test]
+fn a_server_that_joins_a_chain_is_a_story() {
+    has_rows::<Chain>(
+        200,
+        &[("", "n joins: it has everything"), ("n joins: it has everything", "taken (state)")],
+    );
+}

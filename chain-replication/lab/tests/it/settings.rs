@@ -1,0 +1,14 @@
+//! How many servers a chain needs.
+use synod_chain_replication::Config;
+use synod_chain_replication_lab::chain::{Chain, Craq};
+use synod_lab_core::{Algorithm, Simulated};
+
+/// Of three servers none can be spared if a chain of three is the shortest that answers. The master never can be.
+#[test]
+fn as_many_are_needed_as_the_least_chain_has() {
+    let of_three = |least| Chain::needed(&Config { least, ..Chain::config(4) });
+    assert_eq!([of_three(1), of_three(2), of_three(3)], [Some(2), Some(3), Some(4)]);
+    for nodes in 1..9 {
+        assert!(Craq::needed(&Craq::config(nodes)) <= Craq::tolerance(nodes).needed, "{nodes} nodes");
+    }
+}

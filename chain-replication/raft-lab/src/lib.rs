@@ -1,0 +1,27 @@
+//! Chain replication whose master runs Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
+use synod_chain_replication_lab::chain;
+// The modules below name the generic lab as `crate::…`.
+use synod_lab_core::*;
+use synod_raft_lab::raft;
+
+pub mod chain_raft;
+#[cfg(feature = "nodes")]
+pub mod restore;
+
+use chain_raft::ChainRaft;
+
+/// `synod run chain-raft`
+pub const CHAIN_RAFT: Listing = Listing {
+    #[cfg(feature = "nodes")]
+    restorable: Some(restore::CHAIN_RAFT),
+    ..Listing::of(
+        Entry::of::<ChainRaft>(
+            "a chain whose master is a group that runs Raft (van Renesse & Schneider 2004, §3)",
+        )
+        .unexplored(),
+    )
+};
+
+/// This crate is optimised, so the hot loops are compiled here.
+#[used]
+static HOT: &[fn()] = &[hot::simulated::<ChainRaft>];

@@ -1,0 +1,39 @@
+//! Backups of a chain whose masters run Raft: servers are restored as in a plain chain, and masters get a log of first decisions.
+use synod_chain_replication::{Ask, Persistent};
+use synod_chain_replication_lab::restore::{OF_A_MASTER, first_decisions, read, seed_server};
+use synod_kv::Command;
+use synod_lab_core::restore::{Restorable, puts};
+use synod_protocol::Algorithm;
+use synod_raft_lab::restore as raft;
+use synod_runtime_driver::{Salvage, Salvaged, salvage};
+
+use crate::{
+    chain_raft::{self, ChainRaft, ChainRaftNode, Disk},
+    subject::typed,
+};
+
+pub(crate) const CHAIN_RAFT: Restorable = Restorable { read: puts::read::<Command>, salvage: reader };
+
+fn reader() -> Box<dyn Salvage> {
+    salvage::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft)
+}
+
+/// Reads the store of a server, and refuses a master.
+pub fn read_chain_raft(disk: Disk) -> Result<Salvaged, String> {
+    if disk.chain == Persistent::default() {
+        return Err(OF_A_MASTER.into());
+    }
+    read(disk.chain, |settings, id, batches, records| {
+        let config = typed::<ChainRaft>(settings);
+        if config.is_master(id) {
+            let entries: Vec<(u64, Ask)> =
+                (1..).zip(first_decisions(&config.chain).map(Ask::Decide)).collect();
+            raft::first_log(&mut std::iter::once(entries), &mut |record| {
+                records.write(&chain_raft::Record::Raft(record))
+            });
+        }
+        seed_server(&config.chain, id, batches, &mut |record| {
+            records.write(&chain_raft::Record::Chain(record))
+        });
+    })
+}

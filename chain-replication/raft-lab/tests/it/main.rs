@@ -1,0 +1,18 @@
+//! Chain replication whose master runs Raft under the simulator and the model checker.
+use synod_chain_replication_raft_lab::chain_raft::ChainRaft;
+use synod_lab_checks as checks;
+
+mod composed_node;
+mod old_master;
+#[cfg(feature = "nodes")]
+mod restore;
+
+#[test]
+fn a_sweep_of_chain_raft_holds() {
+    checks::sweep_holds::<ChainRaft>();
+}
+
+#[test]
+fn a_chain_with_masters_and_the_simulator_keep_the_contract() {
+    checks::keeps_the_contract::<ChainRaft>([2, 4, 6, 7]);
+}

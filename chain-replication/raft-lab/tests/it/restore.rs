@@ -1,0 +1,37 @@
+//! Backups of chains.
+use std::sync::Arc;
+
+use synod_chain_replication::{Index, Persistent, Record, StatePiece};
+use synod_chain_replication_lab::restore::read_chain;
+use synod_chain_replication_raft_lab::{
+    chain_raft::{self, Disk},
+    restore::read_chain_raft,
+};
+use synod_kv::{Command, Store, Value};
+use synod_protocol::Durable;
+
+#[test]
+fn a_state_that_has_arrived_in_part_is_refused() {
+    let (mut alone, mut disk) = (Persistent::<Store>::default(), Disk::default());
+    let mut keys_after = |piece| {
+        let record = Record::Piece(Arc::new(piece));
+        alone.apply(&record);
+        disk.apply(&chain_raft::Record::Chain(record));
+        [read_chain(alone.clone()), read_chain_raft(disk.clone())].map(|read| read.map(|it| it.keys))
+    };
+    let load = Command::Load { key: 1, value: Arc::new(Value::Number(7)), name: None };
+    let first = StatePiece::<Store> {
+        index: Index(9),
+        number: 0,
+        commands: vec![load],
+        sessions: Vec::new(),
+        entries: None,
+    };
+    let last = StatePiece { number: 1, commands: Vec::new(), entries: Some(Arc::from([])), ..first.clone() };
+    assert!(
+        keys_after(first)
+            .iter()
+            .all(|read| read.as_ref().is_err_and(|why| why.contains("only some of the keys")))
+    );
+    assert_eq!(keys_after(last), [Ok(1), Ok(1)]);
+}

@@ -1,0 +1,31 @@
+//! The program `synod`, for any set of algorithms: [`main`] gives them every subcommand.
+use std::process::ExitCode;
+
+use synod_cli_verbs::Repository;
+use synod_lab::{ALGORITHM_NAMES, Entry, LISTINGS};
+
+/// Reads the command line, and carries it out with these algorithms. Exits as `synod` does: `synod --help` has the codes.
+pub fn main(entries: &[Entry]) -> ExitCode {
+    synod_cli_verbs::main(entries, Repository { listings: LISTINGS, names: ALGORITHM_NAMES })
+}
+
+/// `synod compare`: the algorithms that replicate the key–value store, side by side.
+#[cfg(feature = "algorithms")]
+pub mod compare {
+    pub use synod_cli_verbs::compare::*;
+    use synod_lab::comparison::Contestant;
+
+    /// The algorithms that replicate the store, in the order of the list.
+    pub fn contestants() -> Vec<Contestant> {
+        synod_lab::ALGORITHMS.iter().filter_map(|entry| entry.contestant).collect()
+    }
+}
+
+/// The paths that tests of version 0.1.0 name, which `synod sweep` and `synod shrink` generated.
+#[cfg(feature = "algorithms")]
+#[doc(hidden)]
+pub use synod_lab::{atomic_commit, chain, chain_raft, multi_paxos as multipaxos, paxos, raft};
+#[doc(hidden)]
+pub mod replay {
+    pub use synod_lab::holds;
+}

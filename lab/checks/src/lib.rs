@@ -1,0 +1,14 @@
+//! Tests that every algorithm's lab crate runs, and the runs that its own tests look into.
+mod runs;
+mod sweeps;
+mod scopes;
+mod contract;
+mod spans;
+mod slow_disks;
+
+pub use contract::keeps_the_contract;
+pub use runs::{complaint, complaints, config, down, node, run, size};
+pub use scopes::scopes_are_as_pinned;
+pub use slow_disks::leads_on_slow_disks;
+pub use spans::{has_rows, spans};
+pub use sweeps::{seeds, sweep_holds, swept, without_reports};

@@ -1,0 +1,31 @@
+//! Compiles the hot loops of an algorithm in a crate of their own choosing.
+//!
+//! Generic code is compiled in the crate that names its types, at that crate's optimisation level. Most of the harness runs for
+//! milliseconds and takes seconds to optimise, so the list of algorithms is compiled without optimisation. The functions that sweeps
+//! and model checks spend their time in are `#[inline(never)]`, and rustc takes such a function from a dependency that has compiled
+//! it already. Each algorithm's lab crate, which is optimised, does that by naming one of these functions in a static:
+//!
+//! ```
+//! # fn with<Raft: synod_lab_core::explore::Explored>() -> fn() {
+//! synod_lab_core::hot::explored::<Raft>
+//! # }
+//! ```
+//!
+//! Leaving this out changes no result; the algorithm is only slower.
+use std::hint::black_box;
+
+use crate::{Simulated, explore::Explored, moves, subject};
+
+/// Names the loops of timed runs, untimed runs and real nodes.
+pub fn simulated<A: Simulated>() {
+    black_box(subject::seed::<A> as *const ());
+    black_box(moves::violation::<A> as *const ());
+    #[cfg(feature = "nodes")]
+    black_box(crate::real::unbooted::<A> as *const ());
+}
+
+/// Names these loops and that of the model checker.
+pub fn explored<A: Explored>() {
+    simulated::<A>();
+    black_box(crate::explore::explore::<A> as *const ());
+}

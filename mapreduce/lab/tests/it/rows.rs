@@ -1,0 +1,17 @@
+//! What a run shows in Jaeger at first glance.
+use synod_lab_checks::has_rows;
+use synod_mapreduce_lab::mapreduce::MapReduce;
+
+#[test]
+fn a_job_has_a_row_for_each_attempt() {
+    has_rows::<MapReduce>(
+        20,
+        &[
+            ("answers", "done (map)"),
+            ("answers", "done (reduce)"),
+            ("done (reduce)", "yes (read)"),
+            ("answers", "done (map again)"),
+            ("no answer in time", "worker taken for dead (map)"),
+        ],
+    );
+}

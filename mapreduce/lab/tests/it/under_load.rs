@@ -1,0 +1,28 @@
+//! Workers are down for a while under a steady load.
+use std::time::Duration;
+
+use synod_lab_checks::{config, down, run, size};
+use synod_mapreduce_lab::mapreduce::MapReduce;
+use synod_protocol::Time;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// While two of three workers are down, clients ask for more than the third one can do, and give up after four seconds. The workers are back,
+/// and soon most clients are answered: nobody works first for all those who have gone.
+#[test]
+fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
+    let mut config = down(config::<MapReduce>(1, &size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
+    config.clients = 44;
+    let outcome = run::<MapReduce>(&config, &mut ());
+    assert_eq!(outcome.violation, None);
+    let answered = |from: u64, to: u64| {
+        let span = Time(from * 1_000_000_000)..Time(to * 1_000_000_000);
+        let calls: Vec<_> = outcome.calls.iter().filter(|call| span.contains(&call.called)).collect();
+        calls.iter().filter(|call| call.returned.is_some()).count() * 100 / calls.len()
+    };
+    let (down, back) = (answered(5, 9), answered(14, 16));
+    assert!(
+        down > 30 && back > 60,
+        "{down} % were answered while the workers were down, and {back} % afterwards"
+    );
+}

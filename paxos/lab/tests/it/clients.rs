@@ -1,0 +1,33 @@
+//! What clients of Multi-Paxos ask for.
+use synod_lab_core::{Simulated, load::Words};
+use synod_paxos_lab::multi_paxos::{MultiPaxos, Request, wish};
+use synod_simulator::{Draws, Site};
+
+#[test]
+fn what_is_drawn_is_known() {
+    for (seed, nodes) in (0..50).zip([1, 3, 5, 7].into_iter().cycle()) {
+        let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
+        assert!(MultiPaxos::load(&MultiPaxos::drawn_load(nodes, &mut draws)).is_ok());
+    }
+    let refused = |name: &str, value: &str| {
+        let words = Words::from([(name.to_owned(), value.to_owned())]);
+        MultiPaxos::load(&words).expect_err("it makes no sense").to_string()
+    };
+    assert!(refused("churn", "2").contains("from 3 to 9"));
+    assert!(refused("chrn", "3").contains("values and churn"));
+}
+
+/// Whichever acceptors a client asks for: if as many servers are lost as may be, the others have quorums of both phases.
+#[test]
+fn a_wish_leaves_what_may_be_lost() {
+    for seed in 0..200 {
+        let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
+        let servers = 3 + (seed % 5) as u32;
+        let Request::Reconfigure(wish) = wish(servers, &mut draws) else { panic!("it is a wish") };
+        let words = Words::from([("churn".to_owned(), servers.to_string())]);
+        let lost =
+            servers - MultiPaxos::tolerance_under(&words, servers).needed.expect("more than a majority");
+        let left = wish.members.len() - lost as usize;
+        assert!(left >= wish.quorums.phase_1 && left >= wish.quorums.phase_2, "{wish:?}");
+    }
+}

@@ -1,0 +1,29 @@
+//! What a run shows in Jaeger at first glance.
+use synod_lab_checks::has_rows;
+use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
+
+#[test]
+fn paxos_tells_who_had_the_promises_for_its_ballot() {
+    has_rows::<Paxos>(
+        20,
+        &[
+            ("", "ballot .: n leads after n"),
+            ("ballot .: n leads after n", "election: won,  of  votes"),
+            ("election: won,  of  votes", "yes (promise)"),
+            ("answers", "yes (accept)"),
+        ],
+    );
+}
+
+#[test]
+fn multi_paxos_tells_who_led_and_why_others_were_refused() {
+    has_rows::<MultiPaxos>(
+        200,
+        &[
+            ("", "ballot .: n leads after n"),
+            ("election: won,  of  votes", "yes (promise)"),
+            ("election: won,  of  votes", "no: follows n (promise)"),
+            ("answers", "yes (accept)"),
+        ],
+    );
+}

@@ -1,0 +1,42 @@
+//! ABD and Dynamo in runs that are larger than those of sweeps.
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use synod_lab_checks::{config, run, size};
+use synod_lab_core::Simulated;
+use synod_quorum_lab::{
+    abd::Abd,
+    dynamo::{Dynamo, DynamoNode},
+};
+use synod_simulator::{Draws, Fault, Liveness, Repeat, Site, repeating};
+
+#[test]
+fn registers_and_dynamo_take_ten_thousand_keys() {
+    fn check<A: Simulated>() {
+        let mut config = config::<A>(1, &size(3, 300, 5), &[Fault::Crash]);
+        config.load.insert("keys".to_owned(), "10000".to_owned());
+        assert!(A::load(&config.load).is_ok());
+        let outcome = run::<A>(&config, &mut ());
+        assert_eq!(outcome.violation, None);
+        assert!(matches!(outcome.liveness, Liveness::Live { .. }), "{:?}", outcome.liveness);
+    }
+    check::<Abd>();
+    check::<Dynamo>();
+}
+
+/// A get has no place for a context, so no earlier call ends the search for one.
+#[test]
+fn a_client_looks_at_no_more_earlier_calls_in_a_run_that_is_ten_times_as_long() {
+    static LOOKS: AtomicUsize = AtomicUsize::new(0);
+    let never: Repeat<DynamoNode> = |_, _| {
+        LOOKS.fetch_add(1, Ordering::Relaxed);
+        None
+    };
+    let outcome = run::<Dynamo>(&config::<Dynamo>(1, &size(3, 1, 1), &[]), &mut ());
+    let call = outcome.calls.iter().find(|call| call.returned.is_some()).expect("a call is answered");
+    let looks = [3_000, 30_000].map(|calls| {
+        let mut draws = Draws::new(1, Site::Workload, 0, 0);
+        repeating(never, call.request.clone(), call.client, &vec![call.clone(); calls], &mut draws);
+        LOOKS.swap(0, Ordering::Relaxed)
+    });
+    assert_eq!(looks, [2 * 1_024; 2]);
+}

@@ -1,0 +1,26 @@
+//! Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
+// The modules below name the generic lab as `crate::…`.
+use synod_lab_core::*;
+
+pub mod raft;
+#[cfg(feature = "nodes")]
+pub mod restore;
+
+use raft::FullRaft;
+
+/// `synod run raft`
+pub const RAFT: Listing = Listing {
+    other_names: &["Raft"],
+    #[cfg(feature = "nodes")]
+    restorable: Some(restore::RAFT),
+    ..Listing::of(
+        Entry::of::<FullRaft>("a replicated log with a strong leader (Ongaro & Ousterhout 2014)")
+            .held_to_spec::<FullRaft>()
+            .compared::<FullRaft>()
+            .explored::<FullRaft>(),
+    )
+};
+
+/// This crate is optimised, so the hot loops are compiled here.
+#[used]
+static HOT: &[fn()] = &[hot::explored::<FullRaft>];

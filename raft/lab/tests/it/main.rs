@@ -1,0 +1,26 @@
+//! Raft under the simulator and the model checker.
+use synod_lab_checks as checks;
+use synod_raft_lab::raft::FullRaft;
+
+mod runs;
+mod spans;
+
+#[test]
+fn a_sweep_of_raft_holds() {
+    checks::sweep_holds::<FullRaft>();
+}
+
+#[test]
+fn the_scopes_of_raft_are_as_pinned() {
+    checks::scopes_are_as_pinned::<FullRaft>(include_str!("../../scopes/raft.toml"));
+}
+
+#[test]
+fn raft_and_the_simulator_keep_the_contract() {
+    checks::keeps_the_contract::<synod_raft_lab::raft::Raft>([1, 3, 5, 5]);
+}
+
+#[test]
+fn a_leader_stays_on_slow_disks_and_is_replaced_if_its_disk_hangs() {
+    checks::leads_on_slow_disks::<FullRaft>("became_candidate");
+}
