@@ -176,6 +176,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     ///
     /// # Errors
     /// The node cannot be checked.
+    #[inline(never)]
     pub fn check_showing(
         self,
         event: &str,

@@ -155,6 +155,7 @@ impl<N: Node> Event<N> {
     }
 }
 
+// The large entry points here and of `World` are `#[inline(never)]`: a crate then shares a dependency's optimised copy of them.
 impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// # Errors
     /// A knob that makes no sense.
@@ -163,6 +164,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         Simulation::with_script(config, node, workload, observer, script)
     }
 
+    #[inline(never)]
     pub(crate) fn with_script(
         config: Config,
         node: N::Config,
@@ -308,6 +310,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Handles the next event, with everything that follows from it at the same time. Returns `false` when the run is over.
+    #[inline(never)]
     pub fn step(&mut self) -> bool {
         if self.stream.has_failed() || matches!(self.phase, Phase::Over) {
             return false;
@@ -376,6 +379,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Ends the run here, and returns its outcome.
+    #[inline(never)]
     pub fn outcome(mut self) -> Outcome<N> {
         self.counts.in_flight = self.packets_in_flight() as u64;
         self.counts.steps = self.stream.steps();

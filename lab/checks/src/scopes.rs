@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use synod_lab_core::explore::{Explored, Options, explore};
+use synod_lab_core::explore::{Explored, Options, checked};
 use synod_model_check::{Engine, Limits};
 
 use crate::complaints;
@@ -33,9 +33,9 @@ fn explored<A: Explored>(scope: &str, nodes: Option<u32>) -> Counted {
         limits: Limits::default(),
         show: None,
     };
-    let explored = explore::<A>(&options, &|_| true).expect("it can be checked");
-    if let Some(found) = explored.found {
-        let violates = Some(found.counterexample.violation.property.into_owned());
+    let explored = checked::<A>(&options).expect("it can be checked");
+    if let Some(found) = explored.counterexample {
+        let violates = Some(found.violation.property.into_owned());
         return Counted { nodes, violates, ..Counted::default() };
     }
     assert!(explored.is_exhausted);

@@ -164,6 +164,7 @@ fn listed<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
     scopes.into_iter().map(list).collect()
 }
 
+#[inline(never)]
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
     Cluster::new(scope, Some(Promise { name: A::promise().property(), judge: |calls| kept::<A>(calls) }))
 }
@@ -181,13 +182,23 @@ fn kept<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
 ///
 /// # Errors
 /// There is no such scope, it needs more nodes, the budget cannot be read, or a node cannot be checked.
-#[inline(never)]
 pub fn explore<A: Explored>(
     options: &Options,
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<Exploration, OptionError> {
     let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
     explore_scope::<A, A::Memory>(scope, A::SYMMETRY, Cluster::check_showing, options, goes_on)
+}
+
+/// Explores a scope as [`explore`] does, and returns only the model checker's own result. It compiles much sooner, because it does not
+/// turn a violation into a counterexample.
+///
+/// # Errors
+/// As of [`explore`].
+pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, OptionError> {
+    let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
+    let cluster = cluster::<A, A::Memory>(scope).with_symmetry(A::SYMMETRY);
+    Ok(cluster.check_showing("", options.engine, options.threads, &options.limits, &|_| true)?.0)
 }
 
 /// Explores one scope breadth first, under the algorithm's [invariants](Simulated::invariants) and its promise. It uses one thread, so

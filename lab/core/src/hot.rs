@@ -14,6 +14,8 @@
 //! Leaving this out changes no result; the algorithm is only slower.
 use std::hint::black_box;
 
+use synod_model_check::Cluster;
+
 use crate::{Simulated, explore::Explored, moves, subject};
 
 /// Names the loops of timed runs, untimed runs and real nodes.
@@ -27,5 +29,6 @@ pub fn simulated<A: Simulated>() {
 /// Names these loops and that of the model checker.
 pub fn explored<A: Explored>() {
     simulated::<A>();
-    black_box(crate::explore::explore::<A> as *const ());
+    black_box(crate::explore::cluster::<A, A::Memory> as *const ());
+    black_box(Cluster::<A::Node, A::Memory>::check_showing as *const ());
 }

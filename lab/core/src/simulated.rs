@@ -349,6 +349,7 @@ impl<N: Node> Clone for Box<dyn Invariants<N>> {
 }
 
 /// All that each step of a run is checked for.
+#[inline(never)]
 pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     match invariants::<A>() {
         Some(invariants) => Box::new((Endless::default(), invariants)),

@@ -115,6 +115,7 @@ pub(crate) enum Clients {
 }
 
 /// Judges whether clients got what they were promised.
+#[inline(never)]
 pub(crate) fn clients<A: Simulated>(calls: &[ClientCall<A::Node>]) -> Clients {
     let promise = A::promise();
     match promise.judge(calls, CHECKER_STEPS) {

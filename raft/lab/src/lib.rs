@@ -24,3 +24,8 @@ pub const RAFT: Listing = Listing {
 /// This crate is optimised, so the hot loops are compiled here.
 #[used]
 static HOT: &[fn()] = &[hot::explored::<FullRaft>];
+
+/// The tests of several crates run the plain [`raft::Raft`], and share this copy of its loops. No program has it.
+#[cfg(debug_assertions)]
+#[used]
+static HOT_IN_TESTS: fn() = hot::explored::<raft::Raft>;

@@ -37,6 +37,7 @@ const MOST_ROUNDS: u32 = 200;
 
 /// Lets the cluster go on. Says whether all came to be as it is expected, and what was done. What is wrong with all nodes together becomes
 /// the [violation](World::violation) of this world.
+#[inline(never)]
 pub fn in_fair_weather<N: Node, O: Observer<N>>(
     world: &mut World<N, O>,
     expected: &Expected<'_, N>,

@@ -103,6 +103,7 @@ impl<N: Node> Station<N> {
 }
 
 impl<N: Node, O: Observer<N>> World<N, O> {
+    #[inline(never)]
     pub fn new(nodes: u32, config: N::Config, observer: O) -> Self {
         install_hook();
         let (mut down, mut stations) = (Vec::new(), Vec::new());
@@ -131,6 +132,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     /// Carries out an action, if it can happen. Says whether it could.
+    #[inline(never)]
     pub fn act(&mut self, action: &Action<N>) -> bool {
         if self.violation.is_some() || !self.can(action) {
             return false;
