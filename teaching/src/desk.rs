@@ -164,7 +164,10 @@ impl<'a> Desk<'a> {
             "json",
             "--target-dir",
         ]);
-        cargo.arg(self.options.folder.join("target")).args(self.options.release.then_some("--release"));
+        let target = self.options.folder.join("target");
+        // The project's own configuration would build in the folder that the user's labs share.
+        cargo.env("CARGO_BUILD_BUILD_DIR", &target);
+        cargo.arg(&target).args(self.options.release.then_some("--release"));
         cargo.current_dir(self.folder()).env_remove(SECRET);
         cargo.env("SYNOD_SUBMISSION", digest(solution).to_string());
         let ended = limits::run(&mut cargo, "")?;

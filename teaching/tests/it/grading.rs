@@ -109,14 +109,14 @@ fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() 
     }
 }
 
-/// The project shares the desk's target folder, in which a solved `ping` has been built.
+/// The project shares the grader's build folder, in which a solved `ping` has been built.
 #[test]
 fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project() {
     let here = folder("student");
     let cargo = |project: &str, line: &str| {
         let mut cargo = Command::new(env!("CARGO"));
         cargo.args(line.split(' ')).current_dir(here.join(project));
-        ended(cargo.env("CARGO_TARGET_DIR", desk().join("target")))
+        ended(cargo.env("CARGO_BUILD_BUILD_DIR", desk().join("target")))
     };
     assert_eq!(lab(&here, "start ping mine").0, Some(0));
     let unit_test = "#[cfg(test)] mod tests { #[test] fn mine() { crate::install(); assert!(std::env::args().count() > 0); } }";
@@ -125,7 +125,8 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
     assert!(code == Some(0) && told.contains("100 of 100 points"), "{told}{error}");
     let (code, told, error) = cargo("solved", "test --lib");
     assert!(code == Some(0) && told.contains("tests::mine ... ok"), "{told}{error}");
-    let status = || ended(command(&here, "status solved").env("CARGO_TARGET_DIR", desk().join("target"))).1;
+    let status =
+        || ended(command(&here, "status solved").env("CARGO_BUILD_BUILD_DIR", desk().join("target"))).1;
     assert!(status().ends_with("\n100 of 100 points\n"));
 
     // A word that the grader refuses costs the same points in `cargo test`.
@@ -140,6 +141,7 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
         "{told}"
     );
     assert!(!error.contains("warning"), "{error}");
+    assert!(!error.contains("Compiling synod-"), "a second lab reuses the library: {error}");
     assert!(told.contains(" synod-failures/a_ping_gets_a_pong.html"), "{told}");
     let film = fs::read_to_string(here.join("mine/synod-failures/a_ping_gets_a_pong.html")).unwrap();
     assert!(film.contains("<script"));
@@ -156,7 +158,7 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
         "only the student's crate is compiled: {error}"
     );
     let (code, status, _) =
-        ended(command(&here, "status mine").env("CARGO_TARGET_DIR", desk().join("target")));
+        ended(command(&here, "status mine").env("CARGO_BUILD_BUILD_DIR", desk().join("target")));
     assert!(code == Some(1) && status.ends_with("\n10 of 100 points\n"), "{status}");
 }
 
