@@ -1,9 +1,9 @@
 //! A violation, and the shortest way to it that was found.
-use serde_json::Value as Json;
 use synod_model_check::ASSERTION;
 use synod_protocol::{NodeId, Violation};
-use synod_simulator::{Config, keyed::Deviation};
+use synod_simulator::keyed::Deviation;
 
+pub use crate::data::{Counterexample, Course};
 use crate::{
     confirmed_reads::CONFIRMED_READS,
     styles::{BAD, count},
@@ -15,27 +15,6 @@ pub mod file;
 pub mod replay;
 mod rust_test;
 pub mod search;
-
-/// A run that ends in a violation, as replay files keep it.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Counterexample {
-    /// The seed that it was found with.
-    pub seed: Option<u64>,
-    pub nodes: u32,
-    /// The settings of each node.
-    pub node: Json,
-    pub violation: Violation,
-    pub course: Course,
-}
-
-/// What has to happen.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Course {
-    /// These actions, in this order, at whatever times.
-    Actions(Vec<actions::Line>),
-    /// The run of this configuration, because the violation depends on when things happen.
-    Timed(Box<Config>),
-}
 
 /// A headline lists so many deviations at most.
 const MOST_DEVIATIONS: usize = 40;

@@ -17,8 +17,9 @@ use crate::{
     verdict::{self, Clients},
 };
 
+pub(crate) mod check;
 pub(crate) mod invariants;
-pub(crate) mod retold;
+pub(crate) mod to_actions;
 mod small;
 pub(crate) use small::small;
 
@@ -262,9 +263,9 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     };
     let (checked, way): (Checked<A::Node>, _) =
         search(cluster, event, options.engine, options.threads, &options.limits, &|counts| goes_on(counts))?;
-    let shown = way.map(|actions| retold::shown::<A>(&scope, &actions, event));
+    let shown = way.map(|actions| to_actions::shown::<A>(&scope, &actions, event));
     let found = checked.counterexample.as_ref().map(|found| {
-        let (counterexample, can_be_replayed) = retold::retold::<A>(&scope, found);
+        let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
         Found { counterexample, depth: found.actions.len(), can_be_replayed }
     });
     let calls: usize = scope.scripts.iter().map(Vec::len).sum();

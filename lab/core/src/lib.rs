@@ -8,66 +8,79 @@
 //! hold). [`Subject`] is the same without the types, and everything that follows is written over it: [`draw`] makes a run of a
 //! seed, [`mod@sweep`] runs many, [`counterexample`] shrinks what fails. [`run`] tells a single run, and [`record`] writes it
 //! down. [`mod@explore`] hands small clusters to the model checker, [`conform`] turns steps into actions of a TLA+ spec.
-mod simulated;
-pub use simulated::{Invariants, Simulated, Usual, in_words, scenario, simulate, simulation, simulation_of};
-mod confirmed_reads;
-pub use confirmed_reads::ConfirmedReads;
-mod differing;
-mod endless;
-pub use differing::differing;
+
+// Each module uses only those above it; `tests/it/layers.rs` checks that.
+
+// These modules print text.
+pub mod styles;
+pub mod commands;
+pub use commands as again;
+mod excerpt;
+
+// An algorithm describes itself with these modules.
 pub mod load;
 pub mod promise;
-pub use promise::Promise;
+mod monitor;
+mod confirmed_reads;
+mod differing;
+mod endless;
 pub mod summary;
 #[doc(hidden)]
 pub use summary as chronicle;
+mod presentation;
+pub mod lecture;
+pub mod key_value;
+mod simulated;
 
-pub mod subject;
-pub use subject::Subject;
-mod monitor;
+// These modules check and draw one run, and erase the algorithm's type.
 pub mod verdict;
-
-pub mod draw;
-pub mod node_knobs;
-pub mod sweep;
-pub mod counterexample;
-pub use counterexample::{Counterexample, replay::holds};
 pub mod diagram;
-pub mod run;
 pub mod state;
 pub mod causality;
-pub mod record;
-mod excerpt;
-mod walk;
-pub use walk::walk;
-pub mod stage;
-pub mod film;
-pub mod lecture;
-mod moves;
-pub mod again;
+mod data;
+pub mod subject;
 
+// These modules search for violations and shrink them.
+pub mod node_knobs;
+pub mod draw;
+pub mod counterexample;
+mod moves;
+pub mod sweep;
 pub mod explore;
 pub mod conform;
+
+// These modules show runs to people.
+pub mod run;
+pub mod record;
+mod walk;
+pub mod stage;
+pub mod film;
+pub mod comparison;
+
+// These modules run an algorithm on real nodes.
 #[cfg(feature = "nodes")]
 pub mod real;
 #[cfg(feature = "nodes")]
 pub mod restore;
 
+// The program and users' tests enter here.
+mod registry;
 #[doc(hidden)]
 pub mod testing;
-pub use testing::{explore, sweep};
-
-mod registry;
-pub use registry::{Check, Entry, Listing, Spec};
 pub mod hot;
 
-pub mod styles;
-
+pub use confirmed_reads::ConfirmedReads;
+pub use counterexample::{Counterexample, replay::holds};
+pub use differing::differing;
+pub use explore::check::Check;
+pub use promise::Promise;
+pub use registry::{Entry, Listing, Spec};
+pub use simulated::{Invariants, Simulated, Usual, in_words, scenario, simulate, simulation, simulation_of};
+pub use subject::Subject;
 pub use synod_linearizability::{DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
 pub use synod_simulator::{
     self as simulator, ClientCall, Disagreement, Draws, Fault, Repeat, Sometimes, Tally, Tolerance,
 };
-
-pub mod comparison;
-pub mod key_value;
+pub use testing::{explore, sweep};
+pub use walk::walk;

@@ -5,7 +5,7 @@ use bytesize::ByteSize;
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, from_json};
 
-use crate::{again::span, load::Words, simulated::to_json, subject::Subject};
+use crate::{commands::span, load::Words, simulated::to_json, subject::Subject};
 
 /// How the name of such a setting begins. What follows names a field of the node's configuration as the header of a trace has it
 /// under `node_config`: `quorums.phase_2`.

@@ -1,10 +1,7 @@
 //! What the program can do with an algorithm: an entry for each, with functions that are compiled for its node.
-#[cfg(feature = "stateright")]
-use std::net::SocketAddr;
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;
-use synod_model_check::Counts;
 use synod_protocol::Time;
 use synod_simulator::{Config, ConfigError, Journal, QueueKind, Scenario, ScenarioError};
 use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
@@ -14,13 +11,16 @@ use crate::conform::recorded;
 use crate::{
     conform::Conforms,
     counterexample::search::{self, Found},
-    explore::{self, Exploration, Explored, OptionError},
-    film, lecture,
+    explore::{self, Explored, check::Check},
+    film,
     record::{self, RecordError, Recorded, Wanted},
     run::{self, Run, RunError},
     simulated::{Simulated, Usual, simulation},
     subject::{Subject, drawn},
 };
+
+mod lecture;
+mod subject;
 
 /// An algorithm, and what the verbs of the program do with it.
 #[allow(
@@ -51,19 +51,6 @@ pub struct Entry {
     pub contestant: Option<crate::comparison::Contestant>,
     #[cfg(feature = "nodes")]
     pub real: crate::real::Real,
-}
-
-/// What `synod check` does with an algorithm.
-#[allow(
-    clippy::type_complexity,
-    reason = "each function is named by its field, and its type is written once"
-)]
-#[derive(Clone, Copy, Debug)]
-pub struct Check {
-    pub scopes: fn() -> Vec<explore::Listed>,
-    pub explore: fn(&explore::Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<Exploration, OptionError>,
-    #[cfg(feature = "stateright")]
-    pub serve: fn(&explore::Options, SocketAddr, &dyn Fn(String)) -> Result<(), OptionError>,
 }
 
 /// A spec, and how a recorded run becomes actions of it.

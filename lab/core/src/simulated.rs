@@ -1,28 +1,29 @@
 //! What the lab has to know of an algorithm to run it under faults: what clients ask, which faults it bears, what must hold.
-use std::{any::TypeId, cell::RefCell, time::Duration};
+use std::time::Duration;
 
 use serde::Serialize;
-use synod_protocol::{
-    Algorithm, ClientId, ConfigOf, Event, Node, NodeId, Nodes, Observer, Step, Violation, What,
-};
+use serde_json::Value as Json;
+use synod_protocol::{Algorithm, ClientId, ConfigOf, Data, Event, Node, NodeId, What};
 use synod_simulator::{
-    Config, ConfigError, Counting, Disagreement, Draws, DynObserver, Fault, KnobError, Outcome, Predicates,
-    Repeat, Scenario, ScenarioError, Simulation, Site, Sometimes, Tolerance, Vocabulary,
+    Disagreement, Draws, Fault, KnobError, Predicates, Repeat, Site, Sometimes, Tolerance, from_json,
 };
 use synod_telemetry::Narrator;
 
 use crate::{
-    confirmed_reads::{CONFIRMED_READS, ConfirmedReads, ReadWatch},
-    endless::Endless,
-    film::{Captions, Holds, Roles},
+    confirmed_reads::ConfirmedReads,
     lecture,
     load::{Load, Words},
-    monitor::Clients,
+    presentation::{Captions, Holds, Roles},
     promise::Promise,
-    stage,
     summary::{Summary, Untold},
 };
 
+mod invariants;
+pub use invariants::Invariants;
+pub(crate) use invariants::{invariants, properties, watch};
+mod setup;
+pub(crate) use setup::{described, facing, load};
+pub use setup::{scenario, simulate, simulation, simulation_of};
 mod usual;
 pub use usual::Usual;
 
@@ -281,7 +282,7 @@ pub trait Simulated: Algorithm {
     /// The text is no request. The error has nothing but examples of requests, which the stage also shows in its empty box.
     fn typed(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
         let _ = client;
-        stage::as_json(text, &Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0)))
+        as_json(text, &Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0)))
     }
 
     /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By default, one node crashes and
@@ -315,68 +316,6 @@ pub trait Simulated: Algorithm {
     }
 }
 
-/// An [`Observer`] that can be copied, so that a run can be turned back.
-pub trait Invariants<N: Node>: Observer<N> {
-    fn copied(&self) -> Box<dyn Invariants<N>>;
-
-    /// Says whether this is `()`, which judges nothing.
-    #[doc(hidden)]
-    fn is_nobody(&self) -> bool {
-        false
-    }
-}
-
-impl<N: Node, O: Observer<N> + Clone + 'static> Invariants<N> for O {
-    fn copied(&self) -> Box<dyn Invariants<N>> {
-        Box::new(self.clone())
-    }
-
-    fn is_nobody(&self) -> bool {
-        TypeId::of::<O>() == TypeId::of::<()>()
-    }
-}
-
-impl<N: Node> Observer<N> for Box<dyn Invariants<N>> {
-    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        (**self).observe(step, nodes)
-    }
-}
-
-impl<N: Node> Clone for Box<dyn Invariants<N>> {
-    fn clone(&self) -> Self {
-        (**self).copied()
-    }
-}
-
-/// All that each step of a run is checked for.
-#[inline(never)]
-pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
-    match invariants::<A>() {
-        Some(invariants) => Box::new((Endless::default(), invariants)),
-        None => Box::new(Endless::default()),
-    }
-}
-
-/// What the algorithm itself is held to at each step, if anything.
-pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
-    let invariants = A::invariants();
-    match A::confirmed_reads() {
-        Some(reads) => Some(Box::new((invariants, ReadWatch::new(reads)))),
-        None => Some(invariants).filter(|invariants| !(**invariants).is_nobody()),
-    }
-}
-
-/// The names of all that a run is held to at each step: its invariants, and what clients were promised.
-pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
-    let mut properties = A::properties(config).to_vec();
-    properties.extend(A::confirmed_reads().map(|_| CONFIRMED_READS));
-    let promise = A::promise();
-    if !promise.is_nothing() {
-        properties.push(promise.property());
-    }
-    properties
-}
-
 /// The narrator of algorithms that have none of their own: it makes a trace for each call, each timer that fires, and each life of
 /// a node.
 struct Services(&'static str);
@@ -387,87 +326,16 @@ impl<N: Node> Narrator<N> for Services {
     }
 }
 
-/// Reads a scenario, with the predicates and the kinds of messages of this algorithm.
-///
-/// # Errors
-/// Says which line makes no sense, and what would.
-pub fn scenario<A: Simulated>(text: &str) -> Result<Scenario, ScenarioError> {
-    let predicates = A::predicates().names();
-    Scenario::read(text, Vocabulary { predicates: &predicates, kinds: A::KINDS })
+/// A request as the stage spells it.
+pub(crate) fn asked<A: Simulated>(request: &<A::Node as Node>::Request) -> String {
+    A::captions().and_then(|captions| captions.request(request)).unwrap_or_else(|| A::ask(request))
 }
 
-/// The settings of the nodes for the faults that may happen in this run.
-pub(crate) fn facing<A: Simulated>(config: &Config, node: ConfigOf<A>) -> ConfigOf<A> {
-    let node = if config.uses_fault(Fault::Wipe) { A::losing_disks(node) } else { node };
-    let has_bound = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
-    A::on_clocks(node, has_bound.then_some(config.clock.drift_ppm))
-}
-
-/// A simulation of the algorithm. Its observers hide behind one type, so that the simulator is compiled once for an algorithm.
-pub(crate) type SimulationOf<'a, A> =
-    Simulation<<A as Algorithm>::Node, Load<<A as Algorithm>::Node>, DynObserver<'a, <A as Algorithm>::Node>>;
-
-/// Sets a simulation up, with clients that ask what the configuration says.
-///
-/// # Errors
-/// The configuration makes no sense.
-pub fn simulation<'a, A: Simulated>(
-    config: &Config,
-    node: ConfigOf<A>,
-    observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
-) -> Result<SimulationOf<'a, A>, ConfigError> {
-    simulation_of::<A>(config, node, load::<A>(config), observer)
-}
-
-/// What clients ask in such a run.
-pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
-    A::load(&config.load).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats())
-}
-
-/// Sets a simulation up with clients that ask what `load` says, and not what the configuration says.
-///
-/// # Errors
-/// The configuration makes no sense.
-pub fn simulation_of<'a, A: Simulated>(
-    config: &Config,
-    node: ConfigOf<A>,
-    load: Load<A::Node>,
-    observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
-) -> Result<SimulationOf<'a, A>, ConfigError> {
-    Ok(described::<A>(Simulation::new(config.clone(), node, load, observer)?))
-}
-
-/// Runs a configuration under the algorithm's invariants and one more observer.
-///
-/// # Errors
-/// The configuration makes no sense.
-pub fn simulate<A: Simulated>(
-    config: &Config,
-    node: ConfigOf<A>,
-    observer: &mut dyn Observer<A::Node>,
-) -> Result<Outcome<A::Node>, ConfigError> {
-    let counting = Counting::new(A::sometimes());
-    let observers = RefCell::new((observer, (counting, (watch::<A>(), Clients::of(A::promise())))));
-    let outcome = simulation::<A>(config, node, &observers)?.run();
-    let (_, (counting, _)) = observers.into_inner();
-    Ok(Outcome { sometimes: counting.tally, ..outcome })
-}
-
-/// Tells the simulator what only the algorithm knows: whom faults like to strike, who always comes back, what scenarios may wait for, who has
-/// joined, what is progress, who owes what, and what must hold of all nodes together.
-pub(crate) fn described<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
-    let simulation = match A::disagreement() {
-        Some(disagreement) => simulation.disagreement(disagreement),
-        None => simulation,
-    };
-    simulation
-        .favourite(A::is_favourite)
-        .predicates(A::predicates())
-        .whole(A::is_whole)
-        .comes_back(A::comes_back)
-        .unsettled(A::unsettled)
-        .takes_effect(A::takes_effect)
-        .ends_session(A::ends_session)
+/// Reads a request as replay files have it. A variant without fields needs no quotation marks.
+fn as_json<R: Data>(text: &str, example: &R) -> Result<R, String> {
+    let value = serde_json::from_slice(text.as_bytes()).unwrap_or_else(|_| Json::from(text));
+    let request = from_json(&value).ok().filter(|_| !text.is_empty());
+    request.ok_or_else(|| serde_json::to_string(example).unwrap_or_default())
 }
 
 /// As [`serde_json::to_value`] does it, but by way of text: to write every type in yet another way would take longer to compile.

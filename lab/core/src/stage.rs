@@ -2,65 +2,31 @@
 //!
 //! Nothing is kept between two questions but the list of actions, which is a [`Counterexample`] without a violation. A step back is a
 //! shorter list, and what happened can be saved and replayed like anything that a sweep finds.
-use std::{cell::RefCell, collections::BTreeSet, io::Write, mem};
+use std::{cell::RefCell, io::Write, mem};
 
-use serde::Serialize;
-use synod_protocol::{Input, Node, NodeId, Nodes, Observer, Place, Step, Violation};
+use synod_protocol::{Input, Node, Nodes, Observer, Place, Step, Violation};
 use synod_simulator::{
     Draws, DynObserver, Site, repeating,
     untimed::{Action, Judge as _, World},
 };
 use synod_telemetry::trace_file::{Header, Writer};
 
+pub use crate::data::{Choice, GoOn, Missing, Scene};
 use crate::{
     counterexample::{
         Counterexample, Course,
         actions::{self, Line},
     },
-    film::asked,
-    simulated::{Simulated, simulation, watch},
+    simulated::{Simulated, asked, simulation, watch},
     subject::typed,
     verdict::Judge,
 };
 
 mod missing;
-pub use missing::Missing;
 mod typed;
-pub(crate) use typed::{as_json, read};
+pub(crate) use typed::read;
 pub use typed::{in_words, typed_request};
 mod untimed;
-
-/// What one sees after some actions.
-#[derive(Clone, Debug, Default, Serialize)]
-pub struct Scene {
-    pub violation: Option<Violation>,
-    /// What can happen next.
-    pub choices: Vec<Choice>,
-    /// The places of those actions that could not happen.
-    pub skipped: Vec<usize>,
-    /// After a violation, the messages that never arrived, the last one first.
-    pub missing: Vec<Missing>,
-}
-
-/// Something that can happen next.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Choice {
-    /// `deliver`, `fire`, `crash`, `boot` or `ask`.
-    pub kind: &'static str,
-    /// The node at which it happens; `None`: at a client.
-    pub node: Option<NodeId>,
-    /// The action, as replay files have it.
-    pub action: String,
-    pub text: String,
-}
-
-/// Lets the cluster go on by itself for a while.
-#[derive(Clone, Debug, Default)]
-pub struct GoOn {
-    pub cut_off: BTreeSet<NodeId>,
-    /// So many actions at most; 0: it does not go on. Of a run with times, this asks for the actions of its first so many steps.
-    pub most: usize,
-}
 
 /// Plays the actions, writes every step as a trace, and returns what happened beyond them.
 pub(crate) fn scene<A: Simulated>(

@@ -3,7 +3,7 @@
 //! Sweeps, shrinking, replays and the program are written over a [`Subject`], and so they are compiled once for all
 //! algorithms. What needs the node's own type is behind the functions here, and each of them makes a whole run or more, so
 //! that a call through a pointer costs nothing.
-use std::{any::type_name, cell::RefCell, io::Write, time::Duration};
+use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
 use synod_film::FindInterpreter;
@@ -14,13 +14,10 @@ use synod_simulator::{
 };
 
 use crate::{
-    counterexample::{Counterexample, actions, replay, search},
-    film,
+    data::{Counterexample, Found, GoOn, Line, Replayed, Scene, Shrunk, Until},
     load::Words,
-    moves,
-    simulated::{self, Simulated, described, facing, properties, simulation, to_json, watch},
-    stage,
-    verdict::{Ended, resized},
+    simulated::{self, Simulated, described, facing, simulation, to_json, watch},
+    verdict::Ended,
 };
 
 /// An algorithm, as far as it can be known without its type.
@@ -60,58 +57,25 @@ pub struct Subject {
     /// Makes the untimed runs of the seed, in large moves and with late replies, and returns what they violate.
     pub moves: fn(&Config) -> Option<Violation>,
     /// Makes the same runs, and shrinks the violation that one ends in.
-    pub shrink_moves: fn(&Config) -> Option<search::Found>,
+    pub shrink_moves: fn(&Config) -> Option<Found>,
     /// Runs a configuration.
     pub run: fn(&Config, &Json) -> Result<Ended, ConfigError>,
     /// Runs a configuration and describes it by what was odd in it.
     pub deviations: fn(&Config, &Json) -> Option<Config>,
     /// Runs a configuration, and shrinks the list of actions that it comes down to.
-    pub shrink_run: fn(&Config, &Json) -> search::Shrunk,
+    pub shrink_run: fn(&Config, &Json) -> Shrunk,
     /// Shrinks a list of actions.
-    pub shrink_actions: fn(&Counterexample) -> Option<search::Found>,
+    pub shrink_actions: fn(&Counterexample) -> Option<Found>,
     /// Reads actions as replay files have them; an error has the place of the line.
-    pub actions: fn(&[&str]) -> Result<Vec<actions::Line>, (usize, serde_json::Error)>,
+    pub actions: fn(&[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)>,
     /// Plays the actions of a counterexample, writes every step as a trace, and says what can happen next.
-    pub stage: fn(&Counterexample, &stage::GoOn, &mut dyn Write) -> (stage::Scene, Vec<actions::Line>),
+    pub stage: fn(&Counterexample, &GoOn, &mut dyn Write) -> (Scene, Vec<Line>),
     /// The names of the properties that are checked in runs of nodes with these settings.
     pub properties: fn(&Json) -> Vec<&'static str>,
     /// Finds the interpreter that adds to a film what the trace does not say, such as the roles of the nodes.
     pub interpreter: FindInterpreter,
     /// Plays a counterexample again.
-    pub replay: fn(&Counterexample, replay::Until) -> Result<replay::Replayed, ConfigError>,
-}
-
-impl Subject {
-    pub const fn of<A: Simulated>() -> Subject {
-        Subject {
-            name: A::NAME,
-            path: type_name::<A>,
-            faults: A::FAULTS,
-            least_nodes: A::LEAST_NODES,
-            serves_within: A::SERVES_WITHIN,
-            tolerance: A::tolerance_under,
-            check_load: |words| A::load(words).map(drop),
-            drawn_load: A::drawn_load,
-            node: |config| json::<A>(&facing::<A>(config, A::config(config.nodes))),
-            drawn_node: |config| json::<A>(&drawn::<A>(config)),
-            resized: |node, from, to| json::<A>(&resized::<A>(&typed::<A>(node), from, to)),
-            read_node: |node| read::<A>(node).map(drop),
-            validate: |node, nodes| A::validate(&read::<A>(node)?, nodes),
-            needed: |node| A::needed(&typed::<A>(node)),
-            seed: seed::<A>,
-            moves: moves::violation::<A>,
-            shrink_moves: moves::found::<A>,
-            run: |config, node| run::<A, _>(config, typed::<A>(node), ()).map(|(ended, ())| ended),
-            deviations: deviations::<A>,
-            shrink_run: search::shrink_run::<A>,
-            shrink_actions: search::shrink_actions::<A>,
-            actions: stage::read::<A>,
-            stage: stage::scene::<A>,
-            properties: |node| read::<A>(node).map(|node| properties::<A>(&node)).unwrap_or_default(),
-            interpreter: film::interpreter::<A>,
-            replay: replay::replay::<A>,
-        }
-    }
+    pub replay: fn(&Counterexample, Until) -> Result<Replayed, ConfigError>,
 }
 
 /// The place of the draws for the nodes' settings.
@@ -122,11 +86,11 @@ pub(crate) fn drawn<A: Simulated>(config: &Config) -> ConfigOf<A> {
     facing::<A>(config, node)
 }
 
-fn json<A: Simulated>(node: &ConfigOf<A>) -> Json {
+pub(crate) fn json<A: Simulated>(node: &ConfigOf<A>) -> Json {
     to_json(node).unwrap_or_else(|error| panic!("{}: its settings are no JSON: {error}", A::NAME))
 }
 
-fn read<A: Simulated>(node: &Json) -> Result<ConfigOf<A>, String> {
+pub(crate) fn read<A: Simulated>(node: &Json) -> Result<ConfigOf<A>, String> {
     from_json(node).map_err(|error| error.to_string())
 }
 
@@ -160,7 +124,7 @@ pub(crate) fn seed<A: Simulated>(
     Ok((ended, counting.tally))
 }
 
-fn deviations<A: Simulated>(config: &Config, node: &Json) -> Option<Config> {
+pub(crate) fn deviations<A: Simulated>(config: &Config, node: &Json) -> Option<Config> {
     let watch = RefCell::new(watch::<A>());
     let observer: DynObserver<'_, A::Node> = &watch;
     let load = simulated::load::<A>(config);

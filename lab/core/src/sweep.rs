@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use synod_simulator::{ConfigError, Fault, Tally as Sometimes};
 
 use crate::{
-    again,
+    commands,
     counterexample::{Counterexample, MOST_ROWS, search},
     draw::{Overrides, draw},
     node_knobs,
@@ -208,7 +208,7 @@ impl Report {
         let search::Found { counterexample, before, effort } = &found;
         let name = format!("{}-seed-{seed}", subject.name);
         let path = |ending: &str| {
-            again::word(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
+            commands::word(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
         };
         let mut lines = counterexample.headline(*before);
         lines.extend(effort.note());
@@ -227,7 +227,7 @@ impl Report {
         let again = options.again(subject, seed);
         let replay = path(".replay.jsonl");
         lines.push(format!("  again:   {again}"));
-        let program = again::program();
+        let program = commands::program();
         lines.push(format!("  replay:  {program} replay {replay}"));
         if let Some(node) = last {
             lines.push(format!("  a state: {program} replay {replay} --until {steps} --state {node}"));
@@ -258,14 +258,15 @@ impl Options {
 
     /// The command that runs this seed alone.
     pub fn again(&self, subject: &Subject, seed: u64) -> String {
-        let mut again = format!("{} sweep {} --seeds {seed}..{}", again::program(), subject.name, seed + 1);
+        let mut again =
+            format!("{} sweep {} --seeds {seed}..{}", commands::program(), subject.name, seed + 1);
         if let Some((file, _)) = &self.overrides.scenario {
-            again += &format!(" --scenario {}", again::word(&file.display().to_string()));
+            again += &format!(" --scenario {}", commands::word(&file.display().to_string()));
         }
-        again += &again::knobs(&self.overrides.set);
+        again += &commands::knobs(&self.overrides.set);
         let usual = if self.overrides.scenario.is_some() { &[] } else { subject.faults };
         if self.faults != usual {
-            again += &again::faults(&self.faults);
+            again += &commands::faults(&self.faults);
         }
         again
     }

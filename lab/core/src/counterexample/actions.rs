@@ -3,14 +3,8 @@ use serde::Deserialize;
 use synod_protocol::{Node, NodeId};
 use synod_simulator::{from_json, untimed::Action};
 
+pub use crate::data::Line;
 use crate::simulated::Simulated;
-
-/// An action.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
-    pub json: String,
-    pub text: String,
-}
 
 impl Line {
     /// The node that loses records in this action, if it is a crash in which one does.

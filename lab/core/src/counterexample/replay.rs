@@ -9,33 +9,13 @@ use synod_simulator::{
 };
 
 use super::{Counterexample, Course, actions};
+pub use crate::data::{Replayed, Until};
 use crate::{
-    diagram::{Diagram, Rows, Untold},
+    diagram::{Diagram, Untold},
     simulated::{Simulated, simulation, watch},
     subject::{Subject, run, typed},
     verdict::{DETERMINISM, Ended, Judge, LIVENESS, TERMINATION, is_of_time},
 };
-
-/// How far to play.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Until {
-    /// Up to this row of the diagram; `None`: to the end.
-    pub row: Option<usize>,
-    /// The node whose state is wanted, as it is then.
-    pub state: Option<NodeId>,
-}
-
-/// The result of playing a counterexample again.
-#[derive(Clone, Debug)]
-pub struct Replayed {
-    pub rows: Rows,
-    pub violation: Option<Violation>,
-    /// Whether the replay stopped at the row that was asked for, before the end.
-    pub stopped: bool,
-    /// The first action that could not happen, counted from 1: the code does something else than when it was recorded.
-    pub skipped: Option<(usize, String)>,
-    pub state: Option<String>,
-}
 
 pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Result<Replayed, ConfigError> {
     match &found.course {

@@ -10,6 +10,7 @@ use synod_simulator::{
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
 use super::{Counterexample, Course, actions};
+pub use crate::data::{Effort, Found, Shrunk};
 use crate::{
     simulated::{Simulated, to_json},
     subject::{Subject, run, typed},
@@ -21,45 +22,6 @@ pub(crate) const PATIENCE: u64 = 20_000_000;
 
 /// How many steps may be made to shrink a run by its deviations: some seconds' worth.
 const TIMED_PATIENCE: u64 = 10_000_000;
-
-/// A counterexample, and how it was shrunk.
-#[derive(Clone, Debug)]
-pub struct Found {
-    pub counterexample: Counterexample,
-    /// How many actions there were before; or deviations, if it needs its times.
-    pub before: Option<usize>,
-    pub effort: Effort,
-}
-
-/// What shrinking took.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Effort {
-    pub tries: u64,
-    /// Whether shrinking was given up although more could perhaps be removed.
-    pub is_cut_short: bool,
-}
-
-impl Effort {
-    /// What a person should know of it.
-    pub fn note(self) -> Option<String> {
-        let Effort { tries, is_cut_short } = self;
-        is_cut_short.then(|| {
-            format!(
-                "  shrinking was given up after {tries} tries: a shorter way may exist, also in another seed"
-            )
-        })
-    }
-}
-
-/// The result of reducing a run to a list of actions without times.
-#[derive(Clone, Debug)]
-pub enum Shrunk {
-    /// The run violates nothing.
-    Holds,
-    Found(Box<Found>),
-    /// No list of actions ends in this violation.
-    NeedsTimes(Violation),
-}
 
 /// Runs a configuration, and shrinks what it ends in. `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {

@@ -8,7 +8,7 @@ use synod_model_check::{Action, Cluster, Engine, Limits, Progress, Scope, Watch}
 use synod_protocol::Violation;
 use synod_simulator::{DynObserver, untimed::World};
 
-use super::{Searched, retold::Retelling};
+use super::{Searched, to_actions::Retelling};
 use crate::simulated::{self, Invariants, Simulated};
 
 /// Explores a cluster, and judges the algorithm's invariants if it has any.

@@ -5,8 +5,8 @@ use synod_model_check::{Budget, Counts, Scope};
 use synod_protocol::{ClientId, Node};
 use synod_simulator::{Draws, Site};
 
-use super::{Exploration, OptionError, Options, explore_scope, invariants, listed, scope};
-use crate::{registry::Check, simulated::Simulated};
+use super::{Exploration, OptionError, Options, check::Check, explore_scope, invariants, listed, scope};
+use crate::simulated::Simulated;
 
 /// What `synod check` does with such an algorithm.
 pub(crate) const fn small<A: Simulated>() -> Check {

@@ -1,31 +1,19 @@
 //! The messages that never arrived before a violation. To deliver one of them instead shows whether its loss was part of the cause.
 use std::{cell::RefCell, cmp::Reverse};
 
-use serde::Serialize;
 use synod_protocol::{Input, Node, Place};
 use synod_simulator::{
     DynObserver,
     untimed::{Action, Address, Judge as _, World},
 };
 
+use super::Missing;
 use crate::{
     counterexample::{Counterexample, actions},
     simulated::Simulated,
     subject::typed,
     verdict::Judge,
 };
-
-/// A message that could have arrived.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Missing {
-    /// How many actions had happened when the message could have arrived.
-    pub after: usize,
-    /// The next action lost it, and does not happen if it arrives.
-    pub was_lost: bool,
-    /// Its arrival, as replay files have it.
-    pub action: String,
-    pub text: String,
-}
 
 /// How many messages are offered at most: those that were sent last.
 const MOST: usize = 40;

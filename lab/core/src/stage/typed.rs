@@ -1,13 +1,11 @@
 //! Requests that a person types on the stage, such as `x=1`.
 use serde::{Deserialize, Serialize, de::Error as _};
-use serde_json::Value as Json;
-use synod_protocol::{ClientId, Data, NodeId};
-use synod_simulator::{from_json, untimed::Action};
+use synod_protocol::{ClientId, NodeId};
+use synod_simulator::untimed::Action;
 
 use crate::{
     counterexample::actions::{self, Line},
-    film::asked,
-    simulated::Simulated,
+    simulated::{Simulated, asked},
     subject::Subject,
 };
 
@@ -72,11 +70,4 @@ pub(crate) fn read<A: Simulated>(lines: &[&str]) -> Result<Vec<Line>, (usize, se
 fn only_typed(lines: &[&str]) -> Option<Typed> {
     let [line] = lines else { return None };
     serde_json::from_slice(line.as_bytes()).ok()
-}
-
-/// Reads a request as replay files have it. A variant without fields needs no quotation marks.
-pub(crate) fn as_json<R: Data>(text: &str, example: &R) -> Result<R, String> {
-    let value = serde_json::from_slice(text.as_bytes()).unwrap_or_else(|_| Json::from(text));
-    let request = from_json(&value).ok().filter(|_| !text.is_empty());
-    request.ok_or_else(|| serde_json::to_string(example).unwrap_or_default())
 }

@@ -6,7 +6,7 @@ use synod_simulator::Config;
 
 use super::plan::Seeds;
 use crate::{
-    again,
+    commands,
     counterexample::{Counterexample, Course, search::Found},
     subject::Subject,
     verdict::DETERMINISM,
@@ -21,7 +21,7 @@ pub(super) fn is_run_twice(seed: u64, Seeds { from, .. }: Seeds) -> bool {
 }
 
 pub(super) fn violation(subject: &Subject) -> Violation {
-    let (program, name) = (again::program(), subject.name);
+    let (program, name) = (commands::program(), subject.name);
     let story = format!(
         "the same seed makes another run each time; `{program} doctor --determinism --algorithm {name}` shows where"
     );

@@ -4,7 +4,7 @@ use synod_protocol::Node;
 
 use super::{kept::Test, report::report, subject};
 use crate::{
-    explore::{cluster, invariants, retold::retold},
+    explore::{cluster, invariants, to_actions::counterexample_of},
     simulated::Simulated,
     styles::count,
 };
@@ -63,7 +63,7 @@ pub fn explored<A: Simulated>(
         let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true)
             .map_err(|error| format!("{}: {error}", A::NAME))?;
         if let Some(found) = &checked.counterexample {
-            let found = retold::<A>(&scope, found).0;
+            let found = counterexample_of::<A>(&scope, found).0;
             return Err(report(subject::<A>(), &found, None, test, None));
         }
         let is_answered = checked.sometimes.iter().any(|about| about.name == "a call returned" && about.did);

@@ -14,7 +14,7 @@ use crate::{
 const PATIENCE: u64 = 2_000_000;
 
 /// The counterexample, and whether it ends in its violation when it is played without the checker.
-pub(crate) fn retold<A: Simulated>(
+pub(crate) fn counterexample_of<A: Simulated>(
     scope: &Scope<A::Node>,
     found: &synod_model_check::Counterexample<A::Node>,
 ) -> (Counterexample, bool) {

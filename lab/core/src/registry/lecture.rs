@@ -1,0 +1,34 @@
+//! The small run of `synod run --lecture`: few nodes, few calls, and one fault whose consequences a class can follow.
+use std::time::Duration;
+
+use synod_simulator::{Config, Scenario, ScenarioError};
+
+use super::Entry;
+use crate::simulated::{Simulated, Usual, scenario};
+
+/// A text that is no TOML, and stands for the scenario of the algorithm's lecture.
+const ITS_LECTURE: &str = "lecture";
+
+/// Reads a scenario for [`Entry::scenario`]. Users build entries field by field, so the lecture cannot have a field of its own.
+pub(super) fn scenario_or_lecture<A: Simulated>(text: &str) -> Result<Scenario, ScenarioError> {
+    scenario::<A>(if text == ITS_LECTURE { A::LECTURE } else { text })
+}
+
+impl Entry {
+    /// What `synod run --lecture` simulates where nobody says more.
+    ///
+    /// # Errors
+    /// [`Simulated::LECTURE`] is no scenario.
+    pub fn lecture(&self) -> Result<Usual, ScenarioError> {
+        let scenario = (self.scenario)(ITS_LECTURE)?;
+        let small = Config {
+            nodes: self.subject.least_nodes.max(3),
+            clients: 2,
+            operations: 16,
+            safety: Duration::from_secs(2),
+            ..Config::new(0)
+        };
+        let Config { nodes, clients, operations, safety, .. } = small.with_scenario(scenario.clone());
+        Ok(Usual { nodes, clients, operations, sim_time: safety, scenario: Some(scenario) })
+    }
+}

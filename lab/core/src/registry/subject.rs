@@ -1,0 +1,44 @@
+//! Fills a [`Subject`] with the functions that are compiled for one algorithm.
+use std::any::type_name;
+
+use crate::{
+    counterexample::{replay, search},
+    film, moves,
+    simulated::{Simulated, facing, properties},
+    stage,
+    subject::{Subject, deviations, drawn, json, read, run, seed, typed},
+    verdict::resized,
+};
+
+impl Subject {
+    pub const fn of<A: Simulated>() -> Subject {
+        Subject {
+            name: A::NAME,
+            path: type_name::<A>,
+            faults: A::FAULTS,
+            least_nodes: A::LEAST_NODES,
+            serves_within: A::SERVES_WITHIN,
+            tolerance: A::tolerance_under,
+            check_load: |words| A::load(words).map(drop),
+            drawn_load: A::drawn_load,
+            node: |config| json::<A>(&facing::<A>(config, A::config(config.nodes))),
+            drawn_node: |config| json::<A>(&drawn::<A>(config)),
+            resized: |node, from, to| json::<A>(&resized::<A>(&typed::<A>(node), from, to)),
+            read_node: |node| read::<A>(node).map(drop),
+            validate: |node, nodes| A::validate(&read::<A>(node)?, nodes),
+            needed: |node| A::needed(&typed::<A>(node)),
+            seed: seed::<A>,
+            moves: moves::violation::<A>,
+            shrink_moves: moves::found::<A>,
+            run: |config, node| run::<A, _>(config, typed::<A>(node), ()).map(|(ended, ())| ended),
+            deviations: deviations::<A>,
+            shrink_run: search::shrink_run::<A>,
+            shrink_actions: search::shrink_actions::<A>,
+            actions: stage::read::<A>,
+            stage: stage::scene::<A>,
+            properties: |node| read::<A>(node).map(|node| properties::<A>(&node)).unwrap_or_default(),
+            interpreter: film::interpreter::<A>,
+            replay: replay::replay::<A>,
+        }
+    }
+}

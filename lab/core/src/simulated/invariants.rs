@@ -1,0 +1,72 @@
+//! The checks that run after each step: an algorithm's own invariants, and those that the lab adds.
+use std::any::TypeId;
+
+use synod_protocol::{ConfigOf, Node, Nodes, Observer, Step, Violation};
+
+use super::Simulated;
+use crate::{
+    confirmed_reads::{CONFIRMED_READS, ReadWatch},
+    endless::Endless,
+};
+
+/// An [`Observer`] that can be copied, so that a run can be turned back.
+pub trait Invariants<N: Node>: Observer<N> {
+    fn copied(&self) -> Box<dyn Invariants<N>>;
+
+    /// Says whether this is `()`, which judges nothing.
+    #[doc(hidden)]
+    fn is_nobody(&self) -> bool {
+        false
+    }
+}
+
+impl<N: Node, O: Observer<N> + Clone + 'static> Invariants<N> for O {
+    fn copied(&self) -> Box<dyn Invariants<N>> {
+        Box::new(self.clone())
+    }
+
+    fn is_nobody(&self) -> bool {
+        TypeId::of::<O>() == TypeId::of::<()>()
+    }
+}
+
+impl<N: Node> Observer<N> for Box<dyn Invariants<N>> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        (**self).observe(step, nodes)
+    }
+}
+
+impl<N: Node> Clone for Box<dyn Invariants<N>> {
+    fn clone(&self) -> Self {
+        (**self).copied()
+    }
+}
+
+/// All that each step of a run is checked for.
+#[inline(never)]
+pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
+    match invariants::<A>() {
+        Some(invariants) => Box::new((Endless::default(), invariants)),
+        None => Box::new(Endless::default()),
+    }
+}
+
+/// What the algorithm itself is held to at each step, if anything.
+pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
+    let invariants = A::invariants();
+    match A::confirmed_reads() {
+        Some(reads) => Some(Box::new((invariants, ReadWatch::new(reads)))),
+        None => Some(invariants).filter(|invariants| !(**invariants).is_nobody()),
+    }
+}
+
+/// The names of all that a run is held to at each step: its invariants, and what clients were promised.
+pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
+    let mut properties = A::properties(config).to_vec();
+    properties.extend(A::confirmed_reads().map(|_| CONFIRMED_READS));
+    let promise = A::promise();
+    if !promise.is_nothing() {
+        properties.push(promise.property());
+    }
+    properties
+}

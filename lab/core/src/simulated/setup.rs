@@ -1,0 +1,94 @@
+//! Builds a simulation of an algorithm from its [`Simulated`] implementation.
+use std::cell::RefCell;
+
+use synod_protocol::{Algorithm, ConfigOf, Observer};
+use synod_simulator::{
+    Config, ConfigError, Counting, DynObserver, Fault, Outcome, Scenario, ScenarioError, Simulation,
+    Vocabulary,
+};
+
+use super::{Simulated, watch};
+use crate::{load::Load, monitor::Clients};
+
+/// Reads a scenario, with the predicates and the kinds of messages of this algorithm.
+///
+/// # Errors
+/// Says which line makes no sense, and what would.
+pub fn scenario<A: Simulated>(text: &str) -> Result<Scenario, ScenarioError> {
+    let predicates = A::predicates().names();
+    Scenario::read(text, Vocabulary { predicates: &predicates, kinds: A::KINDS })
+}
+
+/// The settings of the nodes for the faults that may happen in this run.
+pub(crate) fn facing<A: Simulated>(config: &Config, node: ConfigOf<A>) -> ConfigOf<A> {
+    let node = if config.uses_fault(Fault::Wipe) { A::losing_disks(node) } else { node };
+    let has_bound = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
+    A::on_clocks(node, has_bound.then_some(config.clock.drift_ppm))
+}
+
+/// A simulation of the algorithm. Its observers hide behind one type, so that the simulator is compiled once for an algorithm.
+pub(crate) type SimulationOf<'a, A> =
+    Simulation<<A as Algorithm>::Node, Load<<A as Algorithm>::Node>, DynObserver<'a, <A as Algorithm>::Node>>;
+
+/// Sets a simulation up, with clients that ask what the configuration says.
+///
+/// # Errors
+/// The configuration makes no sense.
+pub fn simulation<'a, A: Simulated>(
+    config: &Config,
+    node: ConfigOf<A>,
+    observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
+) -> Result<SimulationOf<'a, A>, ConfigError> {
+    simulation_of::<A>(config, node, load::<A>(config), observer)
+}
+
+/// What clients ask in such a run.
+pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
+    A::load(&config.load).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats())
+}
+
+/// Sets a simulation up with clients that ask what `load` says, and not what the configuration says.
+///
+/// # Errors
+/// The configuration makes no sense.
+pub fn simulation_of<'a, A: Simulated>(
+    config: &Config,
+    node: ConfigOf<A>,
+    load: Load<A::Node>,
+    observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
+) -> Result<SimulationOf<'a, A>, ConfigError> {
+    Ok(described::<A>(Simulation::new(config.clone(), node, load, observer)?))
+}
+
+/// Runs a configuration under the algorithm's invariants and one more observer.
+///
+/// # Errors
+/// The configuration makes no sense.
+pub fn simulate<A: Simulated>(
+    config: &Config,
+    node: ConfigOf<A>,
+    observer: &mut dyn Observer<A::Node>,
+) -> Result<Outcome<A::Node>, ConfigError> {
+    let counting = Counting::new(A::sometimes());
+    let observers = RefCell::new((observer, (counting, (watch::<A>(), Clients::of(A::promise())))));
+    let outcome = simulation::<A>(config, node, &observers)?.run();
+    let (_, (counting, _)) = observers.into_inner();
+    Ok(Outcome { sometimes: counting.tally, ..outcome })
+}
+
+/// Tells the simulator what only the algorithm knows: whom faults like to strike, who always comes back, what scenarios may wait for, who has
+/// joined, what is progress, who owes what, and what must hold of all nodes together.
+pub(crate) fn described<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
+    let simulation = match A::disagreement() {
+        Some(disagreement) => simulation.disagreement(disagreement),
+        None => simulation,
+    };
+    simulation
+        .favourite(A::is_favourite)
+        .predicates(A::predicates())
+        .whole(A::is_whole)
+        .comes_back(A::comes_back)
+        .unsettled(A::unsettled)
+        .takes_effect(A::takes_effect)
+        .ends_session(A::ends_session)
+}
