@@ -27,5 +27,8 @@ pub mod compare {
 pub use synod_lab::{atomic_commit, chain, chain_raft, multi_paxos as multipaxos, paxos, raft};
 #[doc(hidden)]
 pub mod replay {
-    pub use synod_lab::holds;
+    #[deprecated(note = "use `synod::holds`")]
+    pub fn holds<A: synod_lab::Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
+        synod_lab::holds::<A>(text)
+    }
 }

@@ -1,5 +1,6 @@
 //! The description of a job that programs written for version 0.1.0 may name. Nothing here takes or returns it any more: the engine has a
 //! [`Plan`](crate::plan::Plan), which workers read from a file, because an order with the names of a million files takes too long.
+#![allow(deprecated, reason = "the deprecated items of this module use each other")]
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -13,6 +14,7 @@ use crate::{
 
 /// A job, as the coordinator and the workers know it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[deprecated(note = "describe a job with `Options`, and start it with `run` or `run_streaming`")]
 pub struct FileJob {
     pub work: Work,
     pub files: Vec<InputFile>,
@@ -29,6 +31,7 @@ pub struct FileJob {
 
 /// The code that maps and reduces.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[deprecated(note = "pass a `Program` to `run`, or a `Streaming` to `run_streaming`")]
 pub enum Work {
     /// The functions of a [`Program`](crate::Program) with this name, and what they are given beside the input.
     Functions {
@@ -55,6 +58,7 @@ impl Job for FileJob {
 
 /// A part of a file. It has the lines that begin in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated(note = "`run` and `run_streaming` split the input themselves")]
 pub struct Segment {
     /// The place of the file among all files.
     pub file: u32,

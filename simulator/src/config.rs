@@ -275,6 +275,7 @@ impl Config {
     }
 
     #[doc(hidden)]
+    #[deprecated(note = "renamed to `uses_fault`")]
     pub fn does(&self, fault: Fault) -> bool {
         self.uses_fault(fault)
     }

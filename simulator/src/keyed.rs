@@ -35,9 +35,10 @@ use crate::network::CLIENT;
 use crate::{Config, Delay, Fault, Outcome, Simulation, Workload};
 
 mod minimise;
-#[doc(hidden)]
-pub use minimise::TrialResult as Verdict;
 pub use minimise::{Minimised, TrialResult, minimise};
+#[doc(hidden)]
+#[deprecated(note = "renamed to `TrialResult`")]
+pub type Verdict = TrialResult;
 
 mod script;
 pub(crate) use script::Script;

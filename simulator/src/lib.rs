@@ -93,7 +93,8 @@ pub use config::{
 };
 
 #[doc(hidden)]
-pub use config::Override as Turned;
+#[deprecated(note = "renamed to `Override`")]
+pub type Turned = Override;
 
 mod fault;
 pub use fault::{Fault, UnknownFault};
@@ -145,8 +146,8 @@ pub mod untimed;
 
 mod time_travel;
 #[doc(hidden)]
-pub use time_travel::Steppable as Machine;
-pub use time_travel::{Replay, Steppable, TimeTravel};
+#[allow(deprecated, reason = "released paths stay")]
+pub use time_travel::{Replay, Steppable, Steppable as Machine, TimeTravel};
 
 mod journal;
 pub use journal::{Divergence, Entry, Journal};
@@ -155,7 +156,8 @@ pub use journal::{Divergence, Entry, Journal};
 /// once. The owner of the cell can look at the observer at any time.
 pub type DynObserver<'a, N> = &'a std::cell::RefCell<dyn synod_protocol::Observer<N> + 'a>;
 #[doc(hidden)]
-pub use DynObserver as Eyes;
+#[deprecated(note = "renamed to `DynObserver`")]
+pub type Eyes<'a, N> = DynObserver<'a, N>;
 
 mod stream;
 

@@ -2,12 +2,14 @@
 //!
 //! A run depends only on its beginning. So an earlier moment is reached from a copy that was taken before it, by making the steps
 //! from there once more. Copies are taken now and then, and when there are too many, every other one is dropped.
+#![allow(deprecated, reason = "the deprecated items of this module use each other")]
 use synod_protocol::{Node, NodeId, Nodes, Observer};
 
 use crate::simulation::{Simulation, Workload};
 use crate::untimed::{Action, World};
 
 /// A run that can be stopped after each step, copied, and continued.
+#[deprecated(note = "call `Simulation::step` or `World::act` directly")]
 pub trait Steppable: Clone {
     type Node: Node;
     /// Makes one step. Returns `false` if the run is over.
@@ -27,6 +29,7 @@ impl<N: Node, W: Workload<N> + Clone, O: Observer<N> + Clone> Steppable for Simu
 
 /// A world that carries out a list of actions. Each action is a step.
 #[derive(Clone)]
+#[deprecated(note = "call `World::act` for each action, or use `untimed::play`")]
 pub struct Replay<N: Node, O> {
     world: World<N, O>,
     actions: std::sync::Arc<[Action<N>]>,
@@ -62,7 +65,7 @@ impl<N: Node, O: Observer<N> + Clone> Steppable for Replay<N, O> {
 ///
 /// ```
 /// # use synod_protocol::*;
-/// # use synod_simulator::{Config, Machine, Simulation, TimeTravel};
+/// # use synod_simulator::{Config, Simulation, TimeTravel};
 /// # fn example<N: Node<Config = (), Request = ()>>() -> Result<(), synod_simulator::ConfigError> {
 /// let simulation = Simulation::<N, _, _>::new(Config::new(7), (), |_, _, _: &mut _| (), ())?;
 /// let mut travel = TimeTravel::new(simulation);
@@ -73,6 +76,9 @@ impl<N: Node, O: Observer<N> + Clone> Steppable for Replay<N, O> {
 /// # Ok(()) }
 /// ```
 #[derive(Clone)]
+#[deprecated(
+    note = "clone a `Simulation` to keep a moment and `step` the clone, or run `synod replay --until`"
+)]
 pub struct TimeTravel<M> {
     /// Copies after 0, `every`, 2 · `every`, … steps.
     copies: Vec<M>,

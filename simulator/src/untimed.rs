@@ -46,9 +46,10 @@ mod fair_weather;
 pub use fair_weather::{Expected, in_fair_weather};
 
 mod judge;
-#[doc(hidden)]
-pub use judge::Counterexample as Tale;
 pub use judge::{Counterexample, Judge, is_same, play};
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Counterexample`")]
+pub type Tale<N> = Counterexample<N>;
 
 mod minimise;
 pub use minimise::{Minimised, minimise};

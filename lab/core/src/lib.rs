@@ -1,19 +1,19 @@
-//! Runs an algorithm under faults, shrinks what fails, explores it, and tells what happened.
+//! The generic lab: simulates any algorithm with fault injection, shrinks failures, model-checks, and reports what happened.
 //!
-//! The crate `synod` is this one under the name that tests use; its documentation has an example.
+//! Tests use this crate through `synod`, whose documentation is the place to start. This page is for work on the lab itself.
 //!
-//! # Where things are
-//!
-//! An algorithm is described by [`Algorithm`] (how its nodes are configured) and [`Simulated`] (what clients ask, what must
-//! hold). [`Subject`] is the same without the types, and everything that follows is written over it: [`draw`] makes a run of a
-//! seed, [`mod@sweep`] runs many, [`counterexample`] shrinks what fails. [`run`] tells a single run, and [`record`] writes it
-//! down. [`mod@explore`] hands small clusters to the model checker, [`conform`] turns steps into actions of a TLA+ spec.
+//! An algorithm implements [`Algorithm`] (how its nodes are configured) and [`Simulated`] (what clients request, and what must hold).
+//! [`Subject`] erases its type, so that most of the lab is compiled only once. [`draw`] turns a seed into a run, [`mod@sweep`] runs
+//! many seeds, and [`counterexample`] shrinks a failure. [`run`] checks and summarises a single run, and [`record`] writes its trace.
+//! [`mod@explore`] hands small clusters to the model checker, and [`conform`] turns steps into actions of a TLA+ spec.
+#![warn(missing_docs)]
 
 // Each module uses only those above it; `tests/it/layers.rs` checks that.
 
 // These modules print text.
 pub mod styles;
 pub mod commands;
+#[doc(hidden)]
 pub use commands as again;
 mod excerpt;
 
@@ -26,7 +26,8 @@ mod differing;
 mod endless;
 pub mod summary;
 #[doc(hidden)]
-pub use summary as chronicle;
+#[deprecated(note = "renamed to `summary`")]
+pub mod chronicle;
 mod presentation;
 pub mod lecture;
 pub mod key_value;

@@ -32,9 +32,27 @@ type ResponseOf<A> = <<A as Algorithm>::Node as Node>::Response;
 type MessageOf<A> = <<A as Algorithm>::Node as Node>::Message;
 type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 
-/// An algorithm that can be simulated. Only [`request`](Simulated::request) has no default: with it and a
-/// [`promise`](Simulated::promise), an algorithm can be swept. Everything else makes runs harder, verdicts stricter, or
-/// stories clearer.
+/// Tells the simulator and the model checker how to test an algorithm. Most algorithms start with four members:
+///
+/// | member | what it says | default |
+/// |---|---|---|
+/// | [`request`](Self::request) | what clients request | required |
+/// | [`promise`](Self::promise) | the consistency model that clients rely on, such as linearizability | none |
+/// | [`invariants`](Self::invariants) | what must hold after every step | none |
+/// | [`tolerance`](Self::tolerance) | how many nodes must be up for progress | a majority |
+///
+/// Every other member has a default. Override one to inject other faults, to check more, or to get clearer reports.
+///
+/// | group | members |
+/// |---|---|
+/// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`repeats`](Self::repeats), [`load`](Self::load), [`drawn_load`](Self::drawn_load), [`ends_session`](Self::ends_session) |
+/// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
+/// | Liveness and convergence | [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`unsettled`](Self::unsettled), [`disagreement`](Self::disagreement) |
+/// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`is_whole`](Self::is_whole) |
+/// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
+/// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE) |
+/// | Text in diagrams and reports | [`label`](Self::label), [`caption`](Self::caption), [`ask`](Self::ask), [`say`](Self::say), [`summary`](Self::summary) |
+/// | Films (HTML timelines), the stage (debugger) and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`narrator`](Self::narrator) |
 pub trait Simulated: Algorithm {
     /// What a client asks in its `nth` call; the first one is 1. Equal arguments and draws give equal requests. A client that gives
     /// up a call is replaced by a new one, who begins with its first call. If a request makes sense only after an earlier one,
@@ -71,8 +89,6 @@ pub trait Simulated: Algorithm {
     fn promise() -> Promise<Self::Node> {
         Promise::nothing()
     }
-
-    // ── What must hold ──
 
     /// Checked after each step of a run, and of every way that [`explore`](crate::explore()) tries. What an invariant remembers is then that
     /// of a shortest way to each state.
@@ -125,8 +141,6 @@ pub trait Simulated: Algorithm {
     /// 3,000 calls of the run. To come to agree, they have it once for every eight nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
-    // ── Which faults ──
-
     /// Whether the algorithm is right only if its timers take as long as they say, as a lease does. Then runs in which any timer may fire
     /// at once are left out: the untimed runs of each seed, and those that would tell a failure without its times.
     const TRUSTS_TIMERS: bool = false;
@@ -173,8 +187,6 @@ pub trait Simulated: Algorithm {
         true
     }
 
-    // ── Nodes and clients, as a seed draws them ──
-
     /// Settings that a sweep draws, such as sizes of batches: some bugs hide behind the usual ones.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> ConfigOf<Self> {
         let _ = draws;
@@ -215,8 +227,6 @@ pub trait Simulated: Algorithm {
         Words::new()
     }
 
-    // ── Situations ──
-
     /// Recognises the situations that runs should reach sometimes. A situation that no seed reaches is untested.
     fn sometimes() -> Box<dyn Sometimes<Self::Node>> {
         Box::new(())
@@ -229,8 +239,6 @@ pub trait Simulated: Algorithm {
 
     /// The kinds of messages, for scenarios that lose only some.
     const KINDS: &'static [&'static str] = &[];
-
-    // ── Words ──
 
     /// A message in a few words, for diagrams.
     fn label(message: &MessageOf<Self>) -> String {
@@ -296,11 +304,13 @@ pub trait Simulated: Algorithm {
 
     /// Tells people what happened in a run, beside faults and crashes.
     fn summary() -> Box<dyn Summary<Self::Node>> {
+        #[allow(deprecated, reason = "an algorithm may still override the old name")]
         Self::chronicle()
     }
 
     /// The earlier name of [`summary`](Simulated::summary).
     #[doc(hidden)]
+    #[deprecated(note = "renamed to `summary`")]
     fn chronicle() -> Box<dyn Summary<Self::Node>> {
         Box::new(Untold)
     }

@@ -114,7 +114,8 @@ pub(crate) fn votes<S: StateMachine>(
 
 /// The name of this type in version 0.1.0.
 #[doc(hidden)]
-pub use ClientRequests as Asked;
+#[deprecated(note = "renamed to `ClientRequests`")]
+pub type Asked = ClientRequests;
 
 /// What clients asked: of each call its client, its number, and a digest of what it said.
 ///

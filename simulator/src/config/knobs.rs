@@ -97,6 +97,7 @@ impl Config {
     /// # Errors
     /// As [`Config::set_knob`].
     #[doc(hidden)]
+    #[deprecated(note = "renamed to `set_knob`")]
     pub fn turn(&mut self, name: &str, value: &str) -> Result<(), KnobError> {
         self.set_knob(name, value)
     }

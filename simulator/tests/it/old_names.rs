@@ -1,4 +1,5 @@
 //! Programs that use earlier names of public items still compile.
+#![allow(deprecated, reason = "deprecated items must keep working")]
 use std::{cell::RefCell, collections::BTreeSet};
 
 use synod_protocol::{NodeId, Violation};

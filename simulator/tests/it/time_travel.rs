@@ -1,4 +1,5 @@
 //! Stopping, looking, and stepping back.
+#![allow(deprecated, reason = "deprecated items must keep working")]
 use synod_protocol::NodeId;
 use synod_simulator::untimed::{Extract, World};
 use synod_simulator::{Fault, Replay, Simulation, Steppable, TimeTravel};
