@@ -8,6 +8,7 @@ pub type ConfigOf<A> = <<A as Algorithm>::Node as Node>::Config;
 
 /// An algorithm, as everybody needs to know it who runs a cluster: a simulator, a model checker, or real servers.
 pub trait Algorithm: Sized + 'static {
+    /// The state machine that each node of the cluster runs.
     type Node: Node;
 
     /// As command lines, traces and services call it: `raft`.

@@ -24,16 +24,22 @@ pub mod dialogue;
 /// A message on its way.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Envelope<M> {
+    /// The sender.
     pub from: NodeId,
+    /// The receiver.
     pub to: NodeId,
+    /// The message itself.
     pub message: M,
 }
 
 /// What one step did, for those who tell it.
 #[derive(Clone, Debug)]
 pub struct Done<N: Node> {
+    /// The node that took the step.
     pub node: NodeId,
+    /// The input that the node handled; `None` if the node booted.
     pub input: Option<Input<N>>,
+    /// The effects of the step, in order.
     pub effects: Vec<Effect<N>>,
 }
 
@@ -110,10 +116,12 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.nodes[id as usize - 1].as_ref().expect("the node is up")
     }
 
+    /// Returns whether the node is running.
     pub fn is_up(&self, id: u32) -> bool {
         self.nodes[id as usize - 1].is_some()
     }
 
+    /// Returns the ids of all nodes, including those that are down.
     pub fn ids(&self) -> impl Iterator<Item = u32> + use<N, W> {
         1..=self.nodes.len() as u32
     }
@@ -123,6 +131,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         &self.disks[id as usize - 1].synced
     }
 
+    /// Returns whether the node has armed this timer.
     pub fn is_armed(&self, id: u32, timer: N::Timer) -> bool {
         self.armed.get(&NodeId(id)).is_some_and(|armed| armed.contains(&timer))
     }

@@ -6,10 +6,13 @@ use crate::{ClientId, Node, Time};
 /// One call of one client, with all its tries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientCall<C: Calls> {
+    /// The client that made the call.
     pub client: ClientId,
     /// 1, 2, 3, … within the client's session.
     pub number: u64,
+    /// The request, which every retry repeats.
     pub request: C::Request,
+    /// The time of the invocation, that is, of the first try.
     pub called: C::At,
     /// When the call returned, and what. `None`: the client gave up, or the run ended. The call may still take effect.
     pub returned: Option<(C::At, C::Response)>,
@@ -19,8 +22,11 @@ pub struct ClientCall<C: Calls> {
 
 /// What calls consist of. The calls of a [`Node`] own their values, and those of [`Lent`] borrow them.
 pub trait Calls {
+    /// The type of a call's request.
     type Request;
+    /// The type of a call's response.
     type Response;
+    /// The type of the times of invocation and return.
     type At;
 }
 

@@ -24,6 +24,7 @@ pub struct Checker<N: Node> {
 }
 
 impl<N: Node> Checker<N> {
+    /// Creates a checker for a run whose nodes have this configuration.
     pub fn new(config: N::Config) -> Self {
         Checker {
             config,

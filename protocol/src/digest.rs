@@ -10,10 +10,12 @@ pub struct Digest {
 }
 
 impl Digest {
+    /// Starts a hash with this seed.
     pub const fn new(seed: u64) -> Digest {
         Digest { lanes: [stir(seed), stir(!seed)] }
     }
 
+    /// Adds 64 bits to the hash.
     #[inline(always)]
     pub fn word(&mut self, word: u64) {
         let [turn, other] = self.lanes;

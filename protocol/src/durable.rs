@@ -12,6 +12,7 @@ use crate::{Data, Effects, Never, Node};
 pub trait Durable: Data + Default {
     /// One atomic change. A crash keeps it whole or not at all.
     type Record: Data;
+    /// Applies one record of the write-ahead log to the state.
     fn apply(&mut self, record: &Self::Record);
 
     /// Does what [`apply`](Durable::apply) does, and returns what the record has replaced if that may take long to free.
@@ -46,6 +47,7 @@ impl Durable for () {
 pub struct Stable<D>(pub(crate) D);
 
 impl<D: Durable> Stable<D> {
+    /// Wraps the state that [`Node::boot`](crate::Node::boot) received from the disk.
     pub fn recovered(durable: D) -> Self {
         Stable(durable)
     }

@@ -14,8 +14,11 @@ use crate::{Answer, Caller, Event, Garbage, Node, NodeId, Time};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Input<N: Node> {
+    /// A message from this node.
     Message(NodeId, N::Message),
+    /// A timer that has fired.
     Timer(N::Timer),
+    /// A client's request.
     Request(Caller, N::Request),
 }
 
@@ -23,11 +26,17 @@ pub enum Input<N: Node> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Effect<N: Node> {
+    /// Sends a message to this node.
     Send(NodeId, N::Message),
+    /// Answers a client's call.
     Reply(Caller, Answer<N::Response>),
+    /// Appends a record to the write-ahead log. Later outputs wait until the record is durable.
     Persist(N::Record),
+    /// Arms a timer, with a delay that the harness draws from the range.
     SetTimer(N::Timer, Range<Duration>),
+    /// Disarms a timer.
     CancelTimer(N::Timer),
+    /// Reports an event to observers, such as invariants and traces.
     Event(N::Event),
 }
 
@@ -72,6 +81,7 @@ impl<N: Node> Default for Effects<N> {
 
 /// For nodes.
 impl<N: Node> Effects<N> {
+    /// Sends a message, which leaves once all earlier records are durable. The network may lose, delay or duplicate it.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
         self.push(|| Effect::Send(to, message));
@@ -114,11 +124,13 @@ impl<N: Node> Effects<N> {
         self.push(|| Effect::SetTimer(timer, after));
     }
 
+    /// Disarms a timer. Nothing happens if the timer is not armed.
     #[inline]
     pub fn cancel_timer(&mut self, timer: N::Timer) {
         self.push(|| Effect::CancelTimer(timer));
     }
 
+    /// Reports an event to observers, such as invariants and traces. No other node sees the event.
     #[inline]
     pub fn note(&mut self, event: N::Event) {
         self.push(|| Effect::Event(event));
@@ -222,10 +234,12 @@ impl<N: Node> Effects<N> {
         N::boot_again(crashed, lost, id, config, durable, self)
     }
 
+    /// Returns the effects of the current step, in order.
     pub fn as_slice(&self) -> &[Effect<N>] {
         &self.list
     }
 
+    /// Removes the effects of the current step and returns them in order.
     pub fn drain(&mut self) -> impl Iterator<Item = Effect<N>> + '_ {
         self.early.clear();
         self.list.drain(..)
@@ -253,6 +267,7 @@ impl<N: Node> Effects<N> {
         self.disk = replaced;
     }
 
+    /// Returns whether the node read its clock in the current step.
     pub fn clock_was_read(&self) -> bool {
         self.clock_was_read
     }

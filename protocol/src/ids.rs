@@ -39,8 +39,11 @@ impl fmt::Display for ClientId {
 /// node may answer it, and the harness routes the answer by `via`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Caller {
+    /// The client that made the call.
     pub client: ClientId,
+    /// The sequence number of the call within the client's session.
     pub number: u64,
+    /// The node that received the request.
     pub via: NodeId,
 }
 

@@ -64,6 +64,7 @@
 //! [`Step`]s that the harness emits. `lab/checks/src/contract.rs` breaks each rule in a small harness and shows
 //! that the checker sees it.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod value;

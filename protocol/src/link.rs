@@ -71,13 +71,17 @@ impl Config {
 /// The two ends send each other these packets. The messages of a channel are numbered from 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Packet<M> {
+    /// Carries one message.
     Data {
+        /// The sequence number of the message.
         number: u64,
+        /// The message.
         body: M,
     },
     /// The number ties this to its message. A message leaves after its number is durable, and the acknowledgement after the message
     /// is taken durably, so no crash gives the number to another message. A lost disk would, and a link does not survive one.
     Ack {
+        /// The sequence number of the acknowledged message.
         number: u64,
     },
 }
@@ -89,9 +93,29 @@ pub struct Resend(pub NodeId);
 /// One change of the [`Ends`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record<M> {
-    Sent { to: NodeId, number: u64, body: M },
-    Taken { from: NodeId, number: u64 },
-    Acknowledged { by: NodeId, number: u64 },
+    /// This node has accepted a message for sending.
+    Sent {
+        /// The receiver.
+        to: NodeId,
+        /// The sequence number of the message.
+        number: u64,
+        /// The message, which is kept for retransmission.
+        body: M,
+    },
+    /// This node has delivered a message, and will ignore its duplicates.
+    Taken {
+        /// The sender.
+        from: NodeId,
+        /// The sequence number of the message.
+        number: u64,
+    },
+    /// The receiver has acknowledged a message.
+    Acknowledged {
+        /// The receiver.
+        by: NodeId,
+        /// The sequence number of the message.
+        number: u64,
+    },
 }
 
 /// The durable state of a link.
@@ -118,20 +142,43 @@ struct Taken {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum LinkEvent {
     /// A message has arrived before an earlier one.
-    Overtook { from: NodeId, number: u64 },
+    Overtook {
+        /// The sender.
+        from: NodeId,
+        /// The sequence number of the message that arrived early.
+        number: u64,
+    },
     /// The link has sent some messages again.
-    Resent { to: NodeId, messages: u64 },
+    Resent {
+        /// The receiver.
+        to: NodeId,
+        /// How many messages were retransmitted.
+        messages: u64,
+    },
     /// A packet was ignored, because no sender that keeps to the window can have caused it.
-    OutsideWindow { from: NodeId, number: u64 },
+    OutsideWindow {
+        /// The sender of the packet.
+        from: NodeId,
+        /// The sequence number in the packet.
+        number: u64,
+    },
 }
 
 /// A client's request to a link that runs alone. A call that is tried again is carried out again.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request<M> {
     /// The answer is `None`.
-    Send { to: NodeId, body: M },
+    Send {
+        /// The receiver.
+        to: NodeId,
+        /// The message.
+        body: M,
+    },
     /// The answer is the next message of this sender, if it has arrived.
-    Take { from: NodeId },
+    Take {
+        /// The sender.
+        from: NodeId,
+    },
 }
 
 impl<M: Message> Link<M> {
@@ -168,6 +215,7 @@ impl<M: Message> Link<M> {
         self.ends.outgoing.get(&to).map_or(0, |outgoing| outgoing.sent)
     }
 
+    /// Returns whether the message with this sequence number from this sender has been delivered.
     pub fn has_taken(&self, from: NodeId, number: u64) -> bool {
         self.ends.taken.get(&from).is_some_and(|it| number <= it.up_to || it.beyond.contains(&number))
     }

@@ -63,13 +63,19 @@ impl Event for Never {
 pub trait Node: Value + Sized {
     /// The same for every node of a cluster, and for all lives of a node.
     type Config: Data;
+    /// The messages that nodes send each other.
     type Message: Message;
     /// A node has at most one timer armed per value of this type.
     type Timer: Data + Ord + Copy;
+    /// The requests that clients send.
     type Request: Data;
+    /// The responses that clients receive.
     type Response: Data;
+    /// The events that a node reports to observers, such as winning an election. Use [`Never`](crate::Never) if there are none.
     type Event: Event;
+    /// One entry of the node's write-ahead log.
     type Record: Data;
+    /// The state that survives a crash: the result of applying all durable records.
     type Durable: Durable<Record = Self::Record>;
     /// What an onlooker sees of the state: a few numbers, cheap to make at each step. It is what traces
     /// record and specs are compared with.
@@ -109,9 +115,12 @@ pub trait Node: Value + Sized {
         record
     }
 
+    /// Handles a message from a node. Messages may be lost, duplicated and reordered.
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>);
     /// The timer is no longer armed when this is called.
     fn on_timer(&mut self, timer: Self::Timer, out: &mut Effects<Self>);
+    /// Handles a client's request. A client that gets no answer retries with the same call number, possibly at another node.
     fn on_request(&mut self, from: Caller, request: &Self::Request, out: &mut Effects<Self>);
+    /// Returns the part of the state that traces record.
     fn view(&self) -> Self::View;
 }

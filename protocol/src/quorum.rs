@@ -36,6 +36,7 @@ impl Quorum {
         (1..=quorum.members.len()).contains(&size).then_some(quorum)
     }
 
+    /// Returns the nodes that can be part of a quorum.
     pub fn members(&self) -> &[NodeId] {
         &self.members
     }
@@ -52,6 +53,7 @@ impl Quorum {
         (0..members.len()).map(move |place| members[place])
     }
 
+    /// Returns how many members form a quorum.
     pub fn size(&self) -> usize {
         self.size
     }

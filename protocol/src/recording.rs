@@ -16,10 +16,12 @@ impl<N: Node> Default for Recording<N> {
 }
 
 impl<N: Node> Recording<N> {
+    /// Returns the steps that were observed so far, in order.
     pub fn steps(&self) -> &[Step<'static, N>] {
         &self.steps
     }
 
+    /// Ends the recording and returns its steps.
     pub fn into_steps(self) -> Vec<Step<'static, N>> {
         self.steps
     }

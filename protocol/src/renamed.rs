@@ -14,6 +14,7 @@ use crate::{Caller, ClientId, Never, NodeId, Stable};
 /// Where an algorithm treats all its nodes alike, each step of the renamed node is the renamed step. Implement
 /// it for no algorithm that lets a greater number win.
 pub trait Renamed {
+    /// Returns a copy with every node id permuted, for the model checker's symmetry reduction.
     fn renamed(&self, names: &Names) -> Self;
 }
 

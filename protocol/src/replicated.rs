@@ -62,10 +62,12 @@ pub enum Seen<'a, O> {
 }
 
 impl<S: StateMachine> Replicated<S> {
+    /// Returns the state machine, with all commands applied so far.
     pub fn state_machine(&self) -> &S {
         &self.state_machine
     }
 
+    /// Looks a call up in the session table, which detects duplicates.
     pub fn seen(&self, client: ClientId, number: u64) -> Seen<'_, S::Output> {
         match self.sessions.get(&client) {
             Some(session) if session.number == number => Seen::Latest(&session.output),
@@ -123,6 +125,7 @@ impl<S: StateMachine> Replicated<S> {
         self.state_machine.rebuild(command);
     }
 
+    /// Takes a snapshot of the state machine and the session table.
     pub fn image(&self) -> Image<S> {
         Image { state_machine: Frozen::of(&self.state_machine), sessions: self.sessions.clone() }
     }

@@ -23,6 +23,7 @@ struct Digested<T> {
 }
 
 impl<T: Hash> Shared<T> {
+    /// Moves the value behind a reference count, and hashes it once.
     pub fn new(value: T) -> Shared<T> {
         let mut digest = Digest::new(0);
         value.hash(&mut digest);

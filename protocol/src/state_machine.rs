@@ -8,11 +8,14 @@ use crate::Data;
 /// It lives *inside* the node, as in the Raft paper's Figure 1, so that commit → apply → reply is one
 /// straight line.
 pub trait StateMachine: Data + Default {
+    /// An operation on the state.
     type Command: Data;
+    /// The result of a command.
     type Output: Data;
     /// All that [`restore`](StateMachine::restore) needs. It may be large: keep it behind an `Arc`.
     type Snapshot: Data;
 
+    /// Executes a command and returns its result.
     fn apply(&mut self, command: &Self::Command) -> Self::Output;
 
     /// Does this command change nothing in any state? Then it may be answered by
@@ -28,6 +31,7 @@ pub trait StateMachine: Data + Default {
     /// What `apply` would return, for a read-only command.
     fn query(&self, command: &Self::Command) -> Self::Output;
 
+    /// Captures the whole state, so that a log can be compacted or a replica can catch up.
     fn snapshot(&self) -> Self::Snapshot;
     /// `restore(&s.snapshot()) == s`.
     fn restore(snapshot: &Self::Snapshot) -> Self;

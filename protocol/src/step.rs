@@ -22,7 +22,9 @@ pub struct PacketId(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Place {
+    /// A node of the cluster.
     Node(NodeId),
+    /// A client.
     Client(ClientId),
     /// Between the nodes: where packets are lost and repeated, and where faults strike.
     Network,
@@ -57,10 +59,13 @@ impl fmt::Display for Loss {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Step<'a, N: Node> {
+    /// The position of the step in the run, counted from 0.
     pub number: u64,
     /// The harness's time, in nanoseconds since the run began.
     pub at: Time,
+    /// Where the step happened.
     pub place: Place,
+    /// What happened.
     pub what: What<'a, N>,
 }
 
@@ -71,9 +76,13 @@ pub enum What<'a, N: Node> {
     /// A node came up, with `records` of the records it ever wrote still on its disk. `clock` is its own
     /// clock, as in [`What::Handled`].
     Booted {
+        /// The reading of the node's own clock.
         clock: Time,
+        /// How many records the node recovered.
         records: u64,
+        /// The effects of booting, in order.
         effects: Cow<'a, [Effect<N>]>,
+        /// The node's view after booting.
         view: N::View,
         /// What it booted from. Not part of a trace file: it can be folded from the records.
         #[serde(skip)]
@@ -81,39 +90,93 @@ pub enum What<'a, N: Node> {
     },
     /// A node took one input. `packet` is what brought it, unless it was a timer.
     Handled {
+        /// The reading of the node's own clock, which may differ from the harness's time.
         clock: Time,
+        /// The packet that carried the input; `None` for a timer.
         packet: Option<PacketId>,
+        /// The message, timer or request.
         input: Cow<'a, Input<N>>,
+        /// The effects of the step, in order.
         effects: Cow<'a, [Effect<N>]>,
+        /// The node's view after the step.
         view: N::View,
     },
     /// An output left its node: the effect number `effect` of the step number `cause`, here. A client's
     /// request leaves with [`What::Called`].
-    Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
+    Sent {
+        /// The new packet.
+        packet: PacketId,
+        /// The destination.
+        to: Place,
+        /// The number of the step that produced the output.
+        cause: u64,
+        /// The index of the output among that step's effects.
+        effect: u32,
+    },
     /// A packet will not arrive.
-    Dropped { packet: PacketId, why: Loss },
+    Dropped {
+        /// The lost packet.
+        packet: PacketId,
+        /// The cause of the loss.
+        why: Loss,
+    },
     /// A packet got a twin, which goes its own way.
-    Duplicated { packet: PacketId, twin: PacketId },
+    Duplicated {
+        /// The original packet.
+        packet: PacketId,
+        /// The duplicate.
+        twin: PacketId,
+    },
     /// The first `records` records that this node ever wrote are durable now.
-    Synced { records: u64 },
+    Synced {
+        /// How many records are durable in total.
+        records: u64,
+    },
     /// The node went down; the first `records` records that it ever wrote survived.
-    Crashed { records: u64 },
+    Crashed {
+        /// How many records survived in total.
+        records: u64,
+    },
     /// The node's disk failed: it will not come back (rule 3).
-    Ended { why: Cow<'a, str> },
+    Ended {
+        /// A description of the disk failure.
+        why: Cow<'a, str>,
+    },
     /// The disk of a node that is down was replaced by an empty one: what boots from it next is a new node of the
     /// same name, and has to join the cluster anew.
     Wiped,
     /// A client asked: its first try of a call, or a further one with the same number.
-    Called { packet: PacketId, caller: Caller, request: Cow<'a, N::Request> },
+    Called {
+        /// The packet that carries the request.
+        packet: PacketId,
+        /// The call.
+        caller: Caller,
+        /// The request.
+        request: Cow<'a, N::Request>,
+    },
     /// An answer reached its client, brought by this packet.
-    Returned { packet: PacketId, caller: Caller, answer: Cow<'a, Answer<N::Response>> },
+    Returned {
+        /// The packet that carried the answer.
+        packet: PacketId,
+        /// The call.
+        caller: Caller,
+        /// The answer.
+        answer: Cow<'a, Answer<N::Response>>,
+    },
     /// A client stopped waiting for this call: whether it took effect is not known.
-    GaveUp { caller: Caller },
+    GaveUp {
+        /// The call that timed out.
+        caller: Caller,
+    },
     /// The harness changed the world: `"cut n1 n3 | n2 n4 n5"`, `"healed"`.
-    Fault { what: Cow<'a, str> },
+    Fault {
+        /// A description of the injected fault, or of its end.
+        what: Cow<'a, str>,
+    },
 }
 
 impl<N: Node> Step<'_, N> {
+    /// Copies all borrowed data, so that the step can be stored.
     pub fn into_owned(self) -> Step<'static, N> {
         let Step { number, at, place, what } = self;
         Step { number, at, place, what: what.into_owned() }
@@ -121,6 +184,7 @@ impl<N: Node> Step<'_, N> {
 }
 
 impl<N: Node> What<'_, N> {
+    /// Copies all borrowed data, except the durable state of [`What::Booted`], which is dropped.
     pub fn into_owned(self) -> What<'static, N> {
         fn own<B: alloc::borrow::ToOwned + ?Sized + 'static>(cow: Cow<'_, B>) -> Cow<'static, B> {
             Cow::Owned(cow.into_owned())
@@ -177,10 +241,12 @@ impl<'a, N> Nodes<'a, N> {
         Nodes(nodes)
     }
 
+    /// Returns a node; `None` if the node is down or does not exist.
     pub fn get(&self, id: NodeId) -> Option<&'a N> {
         self.0.get((id.0 as usize).checked_sub(1)?)?.as_ref()
     }
 
+    /// Returns the nodes that are up, in the order of their ids.
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, &'a N)> + use<'a, N> {
         let (nodes, mut id) = (self.0, 0);
         // A loop of its own, because adapters would be compiled for each algorithm, in every place that looks at nodes.
@@ -206,6 +272,7 @@ pub struct Violation {
 }
 
 impl Violation {
+    /// Creates a violation from the name of the property and a sentence that explains the failure.
     pub fn new(property: &'static str, story: impl Into<String>) -> Violation {
         Violation { property: Cow::Borrowed(property), story: story.into() }
     }

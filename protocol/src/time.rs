@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 pub struct Time(pub u64);
 
 impl Time {
+    /// The origin of a clock.
     pub const ZERO: Time = Time(0);
 
     /// Saturates at the end of time (584 years).

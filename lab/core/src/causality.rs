@@ -27,7 +27,9 @@ pub struct Causality {
 pub struct Event {
     /// The number of the step in the run.
     pub number: usize,
+    /// The time of the step.
     pub at: Time,
+    /// Where the step happened.
     pub place: Place,
     /// What happened, in a few words.
     pub text: String,
@@ -43,9 +45,23 @@ pub struct Event {
 /// arrival of each message that leads there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
+    /// The two steps are the same step.
     Same,
-    Before { path: Vec<usize>, messages: usize },
-    After { path: Vec<usize>, messages: usize },
+    /// The first step happened before the second.
+    Before {
+        /// The causal path from the first step to the second.
+        path: Vec<usize>,
+        /// How many messages are on the path.
+        messages: usize,
+    },
+    /// The second step happened before the first.
+    After {
+        /// The causal path from the second step to the first.
+        path: Vec<usize>,
+        /// How many messages are on the path.
+        messages: usize,
+    },
+    /// Neither step happened before the other.
     Concurrent,
 }
 

@@ -24,6 +24,7 @@ pub use measured::{Measured, by_piece};
 
 /// An algorithm that replicates the key–value store, and the servers whose crash is worth measuring.
 pub trait Replicates: Simulated<Node: Node<Request: From<Command>>> {
+    /// The servers to crash, one in each measurement, with their labels for the report.
     const VICTIMS: &'static [(&'static str, Victim)];
 
     /// Whether this event says that the reads answered after it were dirty: they had to wait until the server knew what another
@@ -40,18 +41,24 @@ pub enum Victim {
     Favourite,
     /// `First`, `Middle` and `Last` are places among the servers that hold data: the head, the middle and the tail of a chain.
     First,
+    /// The middle of a chain.
     Middle,
+    /// The tail of a chain.
     Last,
 }
 
 /// What the registry has for the comparison.
 #[derive(Clone, Copy, Debug)]
 pub struct Contestant {
+    /// The name of the algorithm.
     pub name: &'static str,
+    /// The algorithm's [`Replicates::VICTIMS`].
     pub victims: &'static [(&'static str, Victim)],
+    /// Simulates the algorithm under a workload, and returns the measurements.
     pub measure: fn(&Load) -> Measured,
 }
 
+/// Erases the type of an algorithm for the comparison.
 pub const fn contestant<A: Replicates>() -> Contestant {
     Contestant { name: A::NAME, victims: A::VICTIMS, measure: measure::<A> }
 }
@@ -61,10 +68,13 @@ pub const fn contestant<A: Replicates>() -> Contestant {
 pub struct Load {
     /// How many servers hold data. A node that never fails, such as a master, is not counted.
     pub servers: u32,
+    /// How many clients make calls concurrently.
     pub clients: u32,
+    /// How long a client pauses between two calls.
     pub think: Range<Duration>,
     /// So long a client waits for an answer before it asks another server.
     pub patience: Duration,
+    /// The percentage of calls that are reads.
     pub reads_percent: u32,
     /// How many objects there are, all asked for alike.
     pub keys: u32,

@@ -102,9 +102,11 @@ pub trait Conforms: Simulated {
 /// What a node did in a step.
 #[derive(Debug)]
 pub struct Done<'a, N: Node> {
+    /// The node that took the step.
     pub node: NodeId,
     /// What the node handled; `None`: the node came up.
     pub input: Option<&'a Input<N>>,
+    /// The effects of the step, in order.
     pub effects: &'a [Effect<N>],
     /// The node's view before this step; `None` if the node came up, or if [`Conforms::post`] has nothing to compare.
     pub before: Option<&'a N::View>,

@@ -37,6 +37,7 @@ impl Counterexample {
         self.violation.property != NOTHING
     }
 
+    /// Returns the actions of the run. A run that depends on timing has none.
     pub fn actions(&self) -> &[actions::Line] {
         match &self.course {
             Course::Actions(actions) => actions,
@@ -52,6 +53,7 @@ impl Counterexample {
         }
     }
 
+    /// Returns whether the violation depends on timing, so that a list of actions cannot reproduce it.
     pub fn needs_timing(&self) -> bool {
         matches!(self.course, Course::Timed(_))
     }
@@ -61,6 +63,7 @@ impl Counterexample {
         self.actions().len() + self.deviations().map_or(0, <[_]>::len)
     }
 
+    /// Returns whether there are neither actions nor deviations.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }

@@ -13,10 +13,13 @@ use crate::diagram::Rows;
 pub struct Counterexample {
     /// The seed that it was found with.
     pub seed: Option<u64>,
+    /// The size of the cluster.
     pub nodes: u32,
     /// The settings of each node.
     pub node: Json,
+    /// The violation that the run ends in.
     pub violation: Violation,
+    /// The schedule that reproduces the violation.
     pub course: Course,
 }
 
@@ -32,22 +35,27 @@ pub enum Course {
 /// An action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
+    /// The action as a line of a replay file.
     pub json: String,
+    /// The action as text for people.
     pub text: String,
 }
 
 /// A counterexample, and how it was shrunk.
 #[derive(Clone, Debug)]
 pub struct Found {
+    /// The counterexample after shrinking.
     pub counterexample: Counterexample,
     /// How many actions there were before; or deviations, if it needs its times.
     pub before: Option<usize>,
+    /// How much work shrinking took.
     pub effort: Effort,
 }
 
 /// What shrinking took.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Effort {
+    /// How many candidate runs were tried.
     pub tries: u64,
     /// Whether shrinking was given up although more could perhaps be removed.
     pub is_cut_short: bool,
@@ -70,6 +78,7 @@ impl Effort {
 pub enum Shrunk {
     /// The run violates nothing.
     Holds,
+    /// A list of actions reproduces the violation.
     Found(Box<Found>),
     /// No list of actions ends in this violation.
     NeedsTimes(Violation),
@@ -87,18 +96,22 @@ pub struct Until {
 /// The result of playing a counterexample again.
 #[derive(Clone, Debug)]
 pub struct Replayed {
+    /// The rows of the run's sequence diagram.
     pub rows: Rows,
+    /// The violation that the replay ended in, if any.
     pub violation: Option<Violation>,
     /// Whether the replay stopped at the row that was asked for, before the end.
     pub stopped: bool,
     /// The first action that could not happen, counted from 1: the code does something else than when it was recorded.
     pub skipped: Option<(usize, String)>,
+    /// The state of the node that [`Until::state`] names, as text.
     pub state: Option<String>,
 }
 
 /// What one sees after some actions.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Scene {
+    /// The violation that the actions end in, if any.
     pub violation: Option<Violation>,
     /// What can happen next.
     pub choices: Vec<Choice>,
@@ -117,12 +130,14 @@ pub struct Choice {
     pub node: Option<NodeId>,
     /// The action, as replay files have it.
     pub action: String,
+    /// The label of the choice.
     pub text: String,
 }
 
 /// Lets the cluster go on by itself for a while.
 #[derive(Clone, Debug, Default)]
 pub struct GoOn {
+    /// The nodes that are partitioned from the others meanwhile.
     pub cut_off: BTreeSet<NodeId>,
     /// So many actions at most; 0: it does not go on. Of a run with times, this asks for the actions of its first so many steps.
     pub most: usize,
@@ -137,5 +152,6 @@ pub struct Missing {
     pub was_lost: bool,
     /// Its arrival, as replay files have it.
     pub action: String,
+    /// The delivery and its message as text for people.
     pub text: String,
 }

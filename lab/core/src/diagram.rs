@@ -28,6 +28,7 @@ const MARGIN: usize = 4;
 
 /// Watches a run and draws it.
 pub struct Diagram<A> {
+    /// The rows that were drawn so far.
     pub rows: Rows,
     algorithm: PhantomData<fn() -> A>,
 }
@@ -78,6 +79,7 @@ pub(crate) struct Untold {
 }
 
 impl<A: Simulated> Diagram<A> {
+    /// Creates an empty diagram with one lane for each node.
     pub fn new(nodes: u32) -> Self {
         let nodes = nodes as usize;
         let rows = Rows {
@@ -170,10 +172,12 @@ const CRASH: &str = "✗";
 const BOOT: &str = "▲";
 
 impl Rows {
+    /// Returns the number of rows.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
+    /// Returns whether there are no rows.
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }

@@ -48,11 +48,15 @@ pub type OpeningOf<A> = Opening<<A as Algorithm>::Node>;
 pub struct Options {
     /// By name; `None`: the first.
     pub scope: Option<String>,
+    /// The size of the cluster; `None` keeps that of the scope.
     pub nodes: Option<u32>,
     /// Changes of the scope's budget, such as `crashes=1,timers=3`.
     pub budget: Option<String>,
+    /// The search strategy.
     pub engine: Engine,
+    /// How many threads search.
     pub threads: usize,
+    /// The limits at which the search stops early.
     pub limits: Limits,
     /// The name of an event to which the way is shown. Only a breadth-first search knows one.
     pub show: Option<String>,
@@ -61,18 +65,52 @@ pub struct Options {
 /// What is wrong with the question.
 #[derive(Debug, Error)]
 pub enum OptionError {
+    /// The algorithm has no scope of this name.
     #[error("there is no scope {asked}: the scopes of {algorithm} are {known}")]
-    NoSuchScope { asked: String, algorithm: &'static str, known: String },
+    NoSuchScope {
+        /// The requested name.
+        asked: String,
+        /// The name of the algorithm.
+        algorithm: &'static str,
+        /// The names of its scopes.
+        known: String,
+    },
+    /// The scope has no event of this name.
     #[error("--show {asked}: the scope {scope} has no such event: its events are {known}")]
-    NoSuchEvent { asked: String, scope: &'static str, known: String },
+    NoSuchEvent {
+        /// The requested name.
+        asked: String,
+        /// The name of the scope.
+        scope: &'static str,
+        /// The names of its events.
+        known: String,
+    },
+    /// The fault budget cannot be parsed.
     #[error("--budget: {0}")]
     Budget(#[from] BudgetError),
+    /// The cluster is too small for the algorithm.
     #[error("--nodes {nodes}: {algorithm} needs {least} at least")]
-    TooFew { nodes: u32, algorithm: &'static str, least: u32 },
+    TooFew {
+        /// The requested size.
+        nodes: u32,
+        /// The name of the algorithm.
+        algorithm: &'static str,
+        /// The smallest size that works.
+        least: u32,
+    },
+    /// The scope's opening steps name a node outside the cluster.
     #[error(
         "--nodes {nodes}: the scope {scope} begins with something that n{named} does; give --nodes {named} or more"
     )]
-    Opening { nodes: u32, scope: &'static str, named: u32 },
+    Opening {
+        /// The requested size.
+        nodes: u32,
+        /// The name of the scope.
+        scope: &'static str,
+        /// The highest node that the opening names.
+        named: u32,
+    },
+    /// The model checker returned an error.
     #[error(transparent)]
     Check(#[from] CheckError),
 }
@@ -80,16 +118,25 @@ pub enum OptionError {
 /// What was explored, and what was found.
 #[derive(Clone, Debug)]
 pub struct Exploration {
+    /// The name of the scope.
     pub scope: &'static str,
+    /// The scope's one-line description.
     pub about: &'static str,
+    /// The size of the cluster.
     pub nodes: u32,
     /// How the scope is bounded, in a line.
     pub bounds: String,
+    /// The limit on each kind of fault or input, by name.
     pub budget: Vec<(&'static str, u8)>,
+    /// The statistics of the search, such as the number of states.
     pub counts: Counts,
+    /// Whether the search visited every reachable state.
     pub is_exhausted: bool,
+    /// The names of the invariants that were checked.
     pub always: Vec<&'static str>,
+    /// The coverage goals, and whether the search reached them.
     pub sometimes: Vec<CameAbout>,
+    /// The violation that was found, if any.
     pub found: Option<Found>,
     /// The way to the event that was to be shown, if it came about.
     pub shown: Option<Counterexample>,
@@ -98,6 +145,7 @@ pub struct Exploration {
 /// A violation, as a list of actions.
 #[derive(Clone, Debug)]
 pub struct Found {
+    /// The violation and the actions that lead to it.
     pub counterexample: Counterexample,
     /// How long the checker's own path to it is.
     pub depth: usize,
@@ -142,9 +190,13 @@ fn scope<A: Simulated>(
 /// A scope, as a list shows it.
 #[derive(Clone, Debug)]
 pub struct Listed {
+    /// The name that selects the scope.
     pub name: &'static str,
+    /// A one-line description.
     pub about: &'static str,
+    /// The limits on faults and inputs.
     pub budget: Budget,
+    /// How many clients make calls.
     pub clients: usize,
     /// How many calls they have still to make after the opening.
     pub calls: usize,

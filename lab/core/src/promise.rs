@@ -218,7 +218,9 @@ fn out_of_order(error: impl std::fmt::Display) -> String {
 pub enum History {
     /// So many calls, about which nothing was promised.
     Nothing(usize),
+    /// Operations on objects, to be checked for linearizability.
     Objects(lin::History),
+    /// Transactions, to be checked against this isolation level.
     Transactions(Model, TransactionHistory),
     /// What the algorithm's own judge said, and the lines of the file.
     Own(Judged, Vec<Json>),
@@ -227,8 +229,11 @@ pub enum History {
 /// A verdict, in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Judged {
+    /// The history satisfies the promise.
     Kept(String),
+    /// The history violates the promise.
     Broken(String),
+    /// The checker reached no verdict.
     Undecided(String),
 }
 

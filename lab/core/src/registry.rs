@@ -29,13 +29,17 @@ mod subject;
 )]
 #[derive(Clone, Copy, Debug)]
 pub struct Entry {
+    /// The functions for sweeping, shrinking and replaying.
     pub subject: Subject,
     /// What it is, in a line.
     pub about: &'static str,
     /// What `synod run` simulates where nobody says more.
     pub usual: fn() -> Usual,
+    /// Parses a scenario (a fault-injection script) with the algorithm's predicates and message kinds.
     pub scenario: fn(&str) -> Result<Scenario, ScenarioError>,
+    /// Simulates and checks one run, as [`run::run`] does.
     pub run: fn(&Config, &Json, bool, &mut dyn FnMut(Time)) -> Result<Run, RunError>,
+    /// Repeats a run, and writes its trace or its spans.
     pub record: fn(&Config, &Json, &Header, Wanted<'_>) -> Result<Recorded, RecordError>,
     /// Shrinks the list of actions that a recorded run comes down to; `None`: it violates nothing.
     pub shrink_trace: fn(Reader<Box<dyn BufRead>>) -> Result<Option<Found>, TraceFileError>,
@@ -49,6 +53,7 @@ pub struct Entry {
     pub spec: Option<Spec>,
     /// `None`: it does not replicate the key–value store.
     pub contestant: Option<crate::comparison::Contestant>,
+    /// The functions for running real nodes.
     #[cfg(feature = "nodes")]
     pub real: crate::real::Real,
 }
@@ -58,6 +63,7 @@ pub struct Entry {
 pub struct Spec {
     /// Where it is below `tla/`: `raft/Raft`.
     pub name: &'static str,
+    /// Reads a trace, or its first steps, as actions of the spec.
     #[cfg(feature = "spec")]
     pub read: fn(&mut dyn BufRead, Option<u64>) -> Result<recorded::Recorded, recorded::RecordedError>,
 }
@@ -120,6 +126,7 @@ impl Entry {
         Entry { contestant: Some(crate::comparison::contestant::<A>()), ..self }
     }
 
+    /// Returns the algorithm's name on the command line.
     pub const fn name(&self) -> &'static str {
         self.subject.name
     }
@@ -128,6 +135,7 @@ impl Entry {
 /// An [`Entry`] in the list of this repository's algorithms, with what only that list says of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Listing {
+    /// The algorithm.
     pub entry: Entry,
     /// Other spellings that the command line accepts.
     pub other_names: &'static [&'static str],

@@ -11,5 +11,6 @@ pub mod puts;
 pub struct Restorable {
     /// Makes a read of the store, in JSON. A node that has answered one has all acknowledged writes in its log.
     pub read: fn() -> String,
+    /// Creates the reader that recovers the store from a node's records.
     pub salvage: fn() -> Box<dyn Salvage>,
 }

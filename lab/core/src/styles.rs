@@ -1,10 +1,15 @@
 //! How text looks in a terminal, the same everywhere: its colours, and numbers with their nouns.
 use anstyle::{AnsiColor, Style};
 
+/// The style of a passed check.
 pub const GOOD: Style = AnsiColor::Green.on_default();
+/// The style of a violation or an error.
 pub const BAD: Style = AnsiColor::Red.on_default().bold();
+/// The style of a check without a verdict.
 pub const UNSURE: Style = AnsiColor::Yellow.on_default();
+/// The style of secondary text.
 pub const DIM: Style = Style::new().dimmed();
+/// The style of emphasised text.
 pub const BOLD: Style = Style::new().bold();
 
 /// `1 record`, `2 records`.

@@ -27,16 +27,21 @@ use crate::{
 )]
 #[derive(Clone, Copy, Debug)]
 pub struct Subject {
+    /// The algorithm's name on the command line.
     pub name: &'static str,
     /// The path of its type, for tests that are generated.
     pub path: fn() -> &'static str,
     /// The faults that strike if the user does not choose any.
     pub faults: &'static [Fault],
+    /// The smallest cluster that works.
     pub least_nodes: u32,
+    /// The algorithm's [`Simulated::SERVES_WITHIN`].
     pub serves_within: Duration,
+    /// The algorithm's [`Simulated::tolerance_under`].
     pub tolerance: fn(&Words, u32) -> Tolerance,
     /// Refuses words of a load that the algorithm does not know.
     pub check_load: fn(&Words) -> Result<(), KnobError>,
+    /// The algorithm's [`Simulated::drawn_load`].
     pub drawn_load: fn(u32, &mut Draws) -> Words,
 
     /// The usual settings of the nodes in such a run.

@@ -30,9 +30,13 @@ use tally::{Run, Tally, Violated};
 /// What a sweep is to be.
 #[derive(Clone, Debug)]
 pub struct Options {
+    /// The range of seeds.
     pub seeds: Seeds,
+    /// The part of the range to run; `None` runs all of it.
     pub shard: Option<Shard>,
+    /// The classes of faults that a seed may inject.
     pub faults: Vec<Fault>,
+    /// The settings that replace what a seed draws.
     pub overrides: Overrides,
     /// Threads; `None`: one per core.
     pub jobs: Option<usize>,
@@ -61,7 +65,9 @@ impl Progress for () {
 /// What the seeds came to, and the seed whose knobs made no sense, if one ended the sweep.
 #[derive(Debug)]
 pub struct Swept {
+    /// The totals of the seeds that ran.
     pub tally: Tally,
+    /// The seed whose configuration was invalid, with the reason.
     pub refused: Option<(u64, ConfigError)>,
 }
 
@@ -143,12 +149,16 @@ const MOST_REPORTS: usize = 8;
 /// What happens while violations are shrunk.
 #[derive(Debug)]
 pub enum Shrinking {
+    /// Shrinking starts for a seed.
     Begins {
+        /// The failing seed.
         seed: u64,
     },
+    /// Shrinking has produced this report.
     Done(Box<Report>),
     /// Somebody interrupted the sweep before this seed's turn came.
     Unshrunk {
+        /// The failing seed.
         seed: u64,
     },
 }
@@ -184,8 +194,11 @@ pub fn reports(
 /// A counterexample, ready to be printed and written.
 #[derive(Clone, Debug)]
 pub struct Report {
+    /// The failing seed.
     pub seed: u64,
+    /// The shrunk counterexample.
     pub found: search::Found,
+    /// The text to print: the violation, its diagram, and the commands that reproduce it.
     pub lines: Vec<String>,
     /// Names and contents.
     pub files: Vec<(String, String)>,
@@ -244,6 +257,7 @@ impl Report {
         Some(Report { seed, found, lines, files })
     }
 
+    /// Returns the shrunk counterexample.
     pub fn counterexample(&self) -> &Counterexample {
         &self.found.counterexample
     }

@@ -36,10 +36,13 @@ pub struct Ended {
     pub violation: Option<Violation>,
     /// The history was too hard to judge, or too few nodes were left to judge liveness.
     pub is_undecided: bool,
+    /// The simulator's counters.
     pub counts: Counts,
     /// The rules of the scenario that never struck anybody, counted from 1.
     pub idle_rules: Vec<usize>,
+    /// A hash of all steps. Equal runs have equal hashes.
     pub trace_hash: u64,
+    /// The virtual time at which the run ended.
     pub end: Time,
 }
 

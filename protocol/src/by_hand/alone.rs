@@ -6,7 +6,9 @@ use crate::{Caller, Durable, Effect, Effects, Input, Node, NodeId, Time};
 /// Something that may happen to the node. Messages and requests may come from anybody.
 #[derive(Clone, Debug)]
 pub enum Whatever<M, R> {
+    /// A message arrives from this node.
     Message(NodeId, M),
+    /// A client's request arrives.
     Request(Caller, R),
     /// The armed timer with this place among those that are; nothing, if there are fewer.
     Timer(usize),

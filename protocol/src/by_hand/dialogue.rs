@@ -82,12 +82,16 @@ macro_rules! dialogues {
 
 /// How the requests, messages, records and events of an algorithm are written in a dialogue.
 pub trait Words {
+    /// The node whose dialogues are written.
     type Node: Node;
 
     /// `put 0 5`
     fn request(words: &[&str]) -> <Self::Node as Node>::Request;
+    /// Formats a request.
     fn ask(request: &<Self::Node as Node>::Request) -> String;
+    /// Formats a response.
     fn say(response: &<Self::Node as Node>::Response) -> String;
+    /// Formats a message.
     fn tell(message: &<Self::Node as Node>::Message) -> String;
 
     /// The words for a record; `None` if it is not worth a line.

@@ -3,22 +3,28 @@ use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use synod_protocol::{NodeId, Time};
 
+/// The message counts and latencies of one simulated run, in virtual time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Measured {
     /// The time in which messages and calls were counted.
     pub window: Range<Duration>,
+    /// How many clients made calls.
     pub clients: u32,
     /// So many of 100 calls read.
     pub reads_percent: u32,
     /// How many messages of each kind each node received from others. `bytes` is the length of all of them as JSON.
     pub messages: BTreeMap<(NodeId, &'static str), u64>,
+    /// The total size of the messages as JSON.
     pub bytes: u64,
     /// How long the clean reads, the dirty reads and the writes took that returned, in ascending order.
     pub clean: Vec<Duration>,
+    /// The latencies of dirty reads, in ascending order.
     pub dirty: Vec<Duration>,
+    /// The latencies of writes, in ascending order.
     pub writes: Vec<Duration>,
     /// When the reads and the writes returned, in ascending order.
     pub read_at: Vec<Time>,
+    /// The times at which writes returned, in ascending order.
     pub wrote_at: Vec<Time>,
 }
 
@@ -35,10 +41,12 @@ impl Measured {
         if took > 0.0 { f64::from(self.clients) / took } else { 0.0 }
     }
 
+    /// Returns the share of the throughput that is reads.
     pub fn reads_per_second(&self) -> f64 {
         self.calls_per_second() * f64::from(self.reads_percent) / 100.0
     }
 
+    /// Returns the share of the throughput that is writes.
     pub fn writes_per_second(&self) -> f64 {
         self.calls_per_second() - self.reads_per_second()
     }

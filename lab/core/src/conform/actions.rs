@@ -71,6 +71,7 @@ impl<A: Conforms> Actions<A> {
         Actions { synchrony: A::synchrony(config).map(Synchrony::new), ..Self::default() }
     }
 
+    /// Translates the next step of the run into actions of the spec, and audits the step.
     pub fn add(&mut self, step: &Step<'_, A::Node>) {
         self.synchrony.iter_mut().for_each(|synchrony| synchrony.add(step));
         if self.breach.is_some() {

@@ -36,6 +36,7 @@ pub trait Judge<N: Node> {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Context<'a, N: Node> {
+    /// The node that produced the effect.
     pub node: NodeId,
     /// `None`: the node came up.
     pub input: Option<&'a Input<N>>,
@@ -43,6 +44,7 @@ pub struct Context<'a, N: Node> {
     pub action: Option<&'a N::Event>,
     /// The fold of the node's records before the effect, synced or not, and their number.
     pub disk: &'a N::Durable,
+    /// How many records `disk` contains.
     pub records: u64,
     /// The node's view after the step.
     pub view: &'a N::View,

@@ -12,6 +12,7 @@ use super::audit::{Context, call, differs, shown};
 /// An entry of a log, as far as clients can tell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Entry {
+    /// An entry that clients cannot observe, such as a no-op.
     Nothing,
     /// A call. One without a command is not about the store, and uses up its number all the same.
     Call(ClientId, u64, Option<Command>),
@@ -19,6 +20,7 @@ pub enum Entry {
     Expiry,
 }
 
+/// The committed log and the store that results from it: the reference for checking answers.
 #[derive(Debug, Default)]
 pub struct Executed {
     log: Vec<Committed>,
@@ -99,6 +101,7 @@ impl Executed {
         }
     }
 
+    /// Notes a crash after which the node has only its first `survived` records.
     pub fn crashed(&mut self, node: NodeId, survived: u64) {
         self.known.remove(&node);
         for committed in self.log.iter_mut().filter(|it| it.by.0 == node && it.by.1 > survived) {

@@ -13,7 +13,9 @@ use crate::simulated::Simulated;
 /// A recorded run as actions of its spec, with the constants of the trace spec.
 #[derive(Clone, Debug)]
 pub struct Recorded {
+    /// The size of the cluster.
     pub nodes: u32,
+    /// The values of the spec's constants, by name.
     pub constants: Vec<(&'static str, Json)>,
     /// Each with the number of the step that it is of.
     pub actions: Vec<(u64, Json)>,
@@ -24,16 +26,26 @@ pub struct Recorded {
 /// Why a trace cannot be followed.
 #[derive(Debug, Error)]
 pub enum RecordedError {
+    /// The trace file cannot be read.
     #[error(transparent)]
     Trace(#[from] TraceFileError),
+    /// The trace belongs to the algorithm with this name.
     #[error("this is a trace of {0}")]
     OtherAlgorithm(String),
+    /// The header of the trace lacks the configuration of the nodes.
     #[error("the trace does not say how its nodes were configured; record the run again")]
     NoNodeConfig,
+    /// The configuration of the nodes does not fit the algorithm's type.
     #[error("the trace has a node_config that this program does not know ({0}); record the run again")]
     OtherNodeConfig(serde_json::Error),
+    /// The run uses something that the spec does not model.
     #[error("{why}, which the trace spec of {algorithm} does not know: no part of this run can be followed")]
-    Unknown { why: &'static str, algorithm: &'static str },
+    Unknown {
+        /// What the spec does not model.
+        why: &'static str,
+        /// The name of the algorithm.
+        algorithm: &'static str,
+    },
 }
 
 /// Reads the steps of a trace, or the first so many.

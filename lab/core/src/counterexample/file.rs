@@ -66,48 +66,104 @@ struct End {
 /// Why a file is no counterexample. Lines are counted from 1.
 #[derive(Debug, Error)]
 pub enum ReplayFileError {
+    /// Reading the file failed.
     #[error("line {line} cannot be read: {source}; is it a text file?")]
-    Read { line: u64, source: io::Error },
+    Read {
+        /// The line that was being read.
+        line: u64,
+        /// The underlying error.
+        source: io::Error,
+    },
+    /// The first line is not the header of a replay file.
     #[error(
         "line 1 is not the header of a replay file ({why}); give a file that `synod sweep` or `synod shrink` wrote"
     )]
-    NoHeader { why: String },
+    NoHeader {
+        /// The parser's message.
+        why: String,
+    },
+    /// The header names a known schema but does not match it.
     #[error(
         "line 1 has the form {SCHEMA} or the one before, and is not what this version writes there ({why}): another version of synod wrote it, or it was edited. Sweep its seed again"
     )]
-    OtherHeader { why: String },
+    OtherHeader {
+        /// The parser's message.
+        why: String,
+    },
+    /// The header describes an invalid cluster or run.
     #[error("line 1 makes no sense: {why}")]
-    Senseless { why: String },
+    Senseless {
+        /// What is invalid.
+        why: String,
+    },
+    /// The header does not match its checksum.
     #[error("line 1 is not the one that was written. To go by it all the same, say --edited")]
     EditedHeader,
+    /// The file is a trace, not a replay file.
     #[error(
         "this is the trace of a run and not yet a counterexample: if the run failed, `synod shrink` makes one of it, which can be replayed"
     )]
     Trace,
+    /// The file has an unsupported schema.
     #[error(
         "the file has the form {found}, and this program reads {SCHEMA} and {SCHEMA_BEFORE}: sweep its seed again"
     )]
-    OtherSchema { found: String },
+    OtherSchema {
+        /// The schema that the file names.
+        found: String,
+    },
+    /// The file belongs to another algorithm.
     #[error("the file tells of {found}, which this program does not know")]
-    OtherAlgorithm { found: String },
+    OtherAlgorithm {
+        /// The algorithm that the file names.
+        found: String,
+    },
+    /// A line is neither an action nor a deviation.
     #[error(
         "line {line} is neither an action of this algorithm nor a deviation of a run ({why}); was it edited, or written by another version?"
     )]
-    BadAction { line: u64, why: serde_json::Error },
+    BadAction {
+        /// The number of the line.
+        line: u64,
+        /// The parser's error.
+        why: serde_json::Error,
+    },
+    /// A line names a node outside the cluster.
     #[error(
         "line {line} speaks of n{node}, and the nodes are n1 to n{nodes}: name another, or remove the line"
     )]
-    NoNode { line: u64, node: u64, nodes: u32 },
+    NoNode {
+        /// The number of the line.
+        line: u64,
+        /// The node that the line names.
+        node: u64,
+        /// The size of the cluster.
+        nodes: u32,
+    },
+    /// The file is truncated.
     #[error(
         "the file ends after line {line} without its end: it was cut short. Copy it anew, or sweep its seed again"
     )]
-    CutShort { line: u64 },
+    CutShort {
+        /// The last line that is present.
+        line: u64,
+    },
+    /// The lines do not match their count or their checksum.
     #[error(
         "the lines are not those that were written: there are {found} where {said} were, or one of them was edited. To carry them out all the same, say --edited"
     )]
-    Edited { found: u64, said: u64 },
+    Edited {
+        /// How many lines are present.
+        found: u64,
+        /// How many lines were written.
+        said: u64,
+    },
+    /// Text follows the end marker.
     #[error("nothing may follow the end, and line {line} does")]
-    AfterTheEnd { line: u64 },
+    AfterTheEnd {
+        /// The first line after the marker.
+        line: u64,
+    },
 }
 
 /// Reads the first line of a counterexample or of a trace, which names the algorithm.

@@ -13,8 +13,11 @@ use super::{Exploration, Listed, OptionError, Options};
 )]
 #[derive(Clone, Copy, Debug)]
 pub struct Check {
+    /// Lists the algorithm's scopes, that is, its model-checking configurations.
     pub scopes: fn() -> Vec<Listed>,
+    /// Model-checks one scope. The callback receives the progress, and returns whether to continue.
     pub explore: fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<Exploration, OptionError>,
+    /// Serves stateright's Explorer at the address. The callback receives a description of the scope.
     #[cfg(feature = "stateright")]
     pub serve: fn(&Options, SocketAddr, &dyn Fn(String)) -> Result<(), OptionError>,
 }

@@ -6,6 +6,7 @@ const NAMES: [&str; 3] = ["x", "y", "z"];
 
 const EXAMPLES: &str = "x=1, get x, y+=a, delete z, cas k3 1 2";
 
+/// Returns the short name of a key: `x`, `y`, `z`, `k3`, and so on.
 pub fn name(key: Key) -> String {
     let name = usize::try_from(key).ok().and_then(|key| NAMES.get(key));
     name.map_or_else(|| format!("k{key}"), |name| (*name).to_owned())
@@ -18,6 +19,7 @@ pub fn key(name: &str) -> Option<Key> {
     named.or_else(|| name.strip_prefix('k').unwrap_or(name).parse().ok())
 }
 
+/// Formats a command as a person types it, such as `x=1` or `get x`.
 pub fn written(command: &Command) -> String {
     let key = name(command.key());
     match command {

@@ -11,6 +11,7 @@ use crate::{
 };
 
 impl Subject {
+    /// Erases the type of an algorithm.
     pub const fn of<A: Simulated>() -> Subject {
         Subject {
             name: A::NAME,

@@ -18,6 +18,7 @@ pub type Batch = Vec<(u64, Command)>;
 /// Writes the batches as the first records of one node of a cluster with these settings.
 pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
 
+/// Packs a recovered store as puts, from which `seed` writes the first records of a new cluster.
 pub fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
     // Only a store from before there were names can be above the limit. With names, it would refuse some of its own puts.
     let (pairs, keeps_names) = (store.snapshot(), store.bytes() <= Store::MOST_BYTES);

@@ -11,6 +11,7 @@ use crate::{
 
 /// An [`Observer`] that can be copied, so that a run can be turned back.
 pub trait Invariants<N: Node>: Observer<N> {
+    /// Clones the observer with all that it remembers.
     fn copied(&self) -> Box<dyn Invariants<N>>;
 
     /// Says whether this is `()`, which judges nothing.

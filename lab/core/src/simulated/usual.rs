@@ -8,9 +8,13 @@ use super::{Simulated, scenario};
 /// The defaults of `synod run` for an algorithm: how large and how long the run is, and its scenario.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Usual {
+    /// The size of the cluster.
     pub nodes: u32,
+    /// How many clients make calls concurrently.
     pub clients: u32,
+    /// How many calls the clients make in total.
     pub operations: u64,
+    /// The virtual time during which faults are injected.
     pub sim_time: Duration,
     /// `None`: all faults that the algorithm is made for.
     pub scenario: Option<Scenario>,

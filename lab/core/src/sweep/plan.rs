@@ -6,18 +6,23 @@ use serde::{Deserialize, Serialize};
 /// `A..B`: from A up to, and without, B.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seeds {
+    /// The first seed.
     pub from: u64,
+    /// The end of the range, which is excluded.
     pub to: u64,
 }
 
 /// `I/N`: every seed that leaves I when divided by N. Shards are counted from 0, as Kubernetes and Slurm count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Shard {
+    /// The number of this shard, counted from 0.
     pub index: u64,
+    /// The number of shards.
     pub of: u64,
 }
 
 impl Seeds {
+    /// Returns the seeds as a range.
     pub fn range(self) -> Range<u64> {
         self.from..self.to
     }
@@ -33,6 +38,7 @@ impl Seeds {
         std::iter::successors(first, move |seed| seed.checked_add(of)).take_while(move |seed| *seed < last)
     }
 
+    /// Returns how many of the seeds belong to the shard, or how many there are if no shard is given.
     pub fn count(self, shard: Option<Shard>) -> u64 {
         let Shard { index, of } = shard.unwrap_or(Shard { index: 0, of: 1 });
         let below = |end: u64| end / of + u64::from(end % of > index);

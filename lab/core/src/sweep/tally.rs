@@ -15,9 +15,13 @@ pub const SCHEMA: &str = "synod.sweep/1";
 /// tallies of all shards are the tally of the whole.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Tally {
+    /// The version of the file format: [`SCHEMA`].
     pub schema: String,
+    /// The name of the algorithm.
     pub algorithm: String,
+    /// The range of seeds of the whole sweep.
     pub seeds: Seeds,
+    /// The names of the fault classes that were enabled.
     pub faults: Vec<String>,
     /// What else the user asked for: knobs, and the scenario with a digest of its content.
     #[serde(default)]
@@ -43,6 +47,7 @@ pub struct Tally {
     pub first_seeds: BTreeMap<String, u64>,
     /// The sum of the runs' trace hashes: equal for equal runs, whatever their order.
     pub hashes: String,
+    /// The seeds that ended in a violation.
     pub violated: Vec<Violated>,
 }
 
@@ -52,24 +57,35 @@ const MOST_MISSING: usize = 12;
 /// A seed that ends in a violation.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Violated {
+    /// The failing seed.
     pub seed: u64,
+    /// The name of the violated property.
     pub property: String,
+    /// A sentence that explains the violation.
     pub story: String,
 }
 
 /// What one seed adds.
 #[derive(Clone, Debug)]
 pub struct Run {
+    /// The seed of the run.
     pub seed: u64,
+    /// The simulator's counters, by name.
     pub counts: Map<String, Value>,
+    /// How often the run reached each coverage goal.
     pub sometimes: Sometimes,
+    /// A hash of all steps of the run.
     pub trace_hash: u64,
+    /// The length of the run in virtual time.
     pub virtual_ns: u64,
+    /// Whether a check reached no verdict.
     pub is_undecided: bool,
+    /// The violation that the run ended in, if any.
     pub violation: Option<Violation>,
 }
 
 impl Tally {
+    /// Creates the report of a sweep before any seed has run.
     pub fn new(
         algorithm: &str,
         seeds: Seeds,
@@ -104,6 +120,7 @@ impl Tally {
         }
     }
 
+    /// Adds the result of one seed.
     pub fn add(&mut self, run: Run) {
         self.runs += 1;
         self.left -= 1;
