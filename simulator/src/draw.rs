@@ -75,10 +75,12 @@ pub struct Draws {
 }
 
 impl Draws {
+    /// Creates the generator of one decision, which `site`, `a` and `b` identify within the run of this seed.
     pub fn new(seed: u64, site: Site, a: u64, b: u64) -> Draws {
         Draws { key: Key::new(seed, site, a, b), next: 0 }
     }
 
+    /// Returns 64 random bits.
     pub fn bits(&mut self) -> u64 {
         self.next += 1;
         self.key.bits(self.next - 1)
@@ -94,10 +96,12 @@ impl Draws {
         scale(self.bits(), bound)
     }
 
+    /// Returns `true` with this probability.
     pub fn chance(&mut self, probability: f64) -> bool {
         Chance::new(probability).hits(self.bits())
     }
 
+    /// Returns a random duration in the range.
     pub fn within(&mut self, range: &Range<Duration>) -> Duration {
         Duration::from_nanos(Span::new(range).at(self.bits()))
     }
@@ -107,6 +111,7 @@ impl Draws {
         among.get(self.below(among.len() as u64) as usize)
     }
 
+    /// Puts the list into a random order.
     pub fn shuffle<T>(&mut self, list: &mut [T]) {
         for last in (1..list.len()).rev() {
             list.swap(last, self.below(last as u64 + 1) as usize);

@@ -134,6 +134,7 @@ impl Fault {
         matches!(self, Partition | OneWay | Flapping | Clog | Filter)
     }
 
+    /// Returns the name that `--faults` accepts.
     pub fn name(self) -> &'static str {
         match self {
             Fault::Loss => "loss",

@@ -68,6 +68,7 @@ impl Tally {
         Tally(names.iter().map(|name| ((*name).to_owned(), 0)).collect())
     }
 
+    /// Counts one more time that this coverage goal was reached.
     pub fn reach(&mut self, name: &str) {
         match self.0.get_mut(name) {
             Some(count) => *count += 1,
@@ -80,14 +81,17 @@ impl Tally {
         self.0.iter().map(|(name, count)| (name.as_str(), *count))
     }
 
+    /// Returns the goals that were reached, with their counts.
     pub fn reached(&self) -> impl Iterator<Item = (&str, u64)> {
         self.iter().filter(|(_, count)| *count > 0)
     }
 
+    /// Returns the goals that were never reached.
     pub fn unreached(&self) -> impl Iterator<Item = &str> {
         self.iter().filter(|(_, count)| *count == 0).map(|(name, _)| name)
     }
 
+    /// Returns whether the tally has no goals at all.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -3,6 +3,8 @@
 // The rules of the house.
 mod architecture;
 mod comparison;
+mod front_page;
+mod layers;
 mod moves;
 mod mutants;
 mod tidy;

@@ -9,7 +9,7 @@ use synod_kv::{Command, Output, Value};
 use synod_lab::{
     Algorithm, DataType, Invariants, Operation, Promise, Simulated,
     explore::Explored,
-    raft::{Memory, Raft, Server},
+    raft::{Memory, Raft, RaftNode},
     summary::Summary,
 };
 use synod_model_check::{Moment, Scope, Seen, Symmetry, Watch};
@@ -29,7 +29,7 @@ macro_rules! like_raft {
         pub struct $name;
 
         impl Algorithm for $name {
-            type Node = Server;
+            type Node = RaftNode;
             const NAME: &'static str = $called;
 
             fn config(nodes: u32) -> Config {
@@ -44,13 +44,13 @@ macro_rules! like_raft {
             fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
                 $request(client, nth, draws)
             }
-            fn promise() -> Promise<Server> {
+            fn promise() -> Promise<RaftNode> {
                 $promise
             }
-            fn invariants() -> Box<dyn Invariants<Server>> {
+            fn invariants() -> Box<dyn Invariants<RaftNode>> {
                 $invariants
             }
-            fn is_favourite(node: &Server) -> bool {
+            fn is_favourite(node: &RaftNode) -> bool {
                 Raft::is_favourite(node)
             }
             fn label(message: &RaftMessage<Command>) -> String {
@@ -62,7 +62,7 @@ macro_rules! like_raft {
             fn ask(command: &Command) -> String {
                 Raft::ask(command)
             }
-            fn summary() -> Box<dyn Summary<Server>> {
+            fn summary() -> Box<dyn Summary<RaftNode>> {
                 Raft::summary()
             }
         }
@@ -101,8 +101,8 @@ like_raft!(
 #[derive(Clone, Copy, Debug)]
 struct TwoTerms;
 
-impl Observer<Server> for TwoTerms {
-    fn observe(&mut self, _: &Step<'_, Server>, nodes: Nodes<'_, Server>) -> Result<(), Violation> {
+impl Observer<RaftNode> for TwoTerms {
+    fn observe(&mut self, _: &Step<'_, RaftNode>, nodes: Nodes<'_, RaftNode>) -> Result<(), Violation> {
         let third = nodes.iter().find(|(_, node)| node.is_leader() && node.current_term().0 >= 3);
         third.map_or(Ok(()), |(id, _)| Err(Violation::new("Two terms", format!("{id} leads a third one"))))
     }
@@ -111,9 +111,9 @@ impl Observer<Server> for TwoTerms {
 #[derive(Clone, Copy, Debug)]
 struct RightClocks;
 
-impl Observer<Server> for RightClocks {
-    fn observe(&mut self, step: &Step<'_, Server>, nodes: Nodes<'_, Server>) -> Result<(), Violation> {
-        let leads = matches!(step.place, Place::Node(id) if nodes.get(id).is_some_and(Server::is_leader));
+impl Observer<RaftNode> for RightClocks {
+    fn observe(&mut self, step: &Step<'_, RaftNode>, nodes: Nodes<'_, RaftNode>) -> Result<(), Violation> {
+        let leads = matches!(step.place, Place::Node(id) if nodes.get(id).is_some_and(RaftNode::is_leader));
         match step.what {
             What::Handled { clock, .. } if leads && clock.0 > 500_000_000 + step.at.0 / 30 * 31 => {
                 Err(Violation::new("Right clocks", format!("it is {}, and {clock} for a leader", step.at)))
@@ -123,7 +123,7 @@ impl Observer<Server> for RightClocks {
     }
 }
 
-fn misheard(call: &ClientCall<Server>) -> Option<Operation> {
+fn misheard(call: &ClientCall<RaftNode>) -> Option<Operation> {
     let nonsense = Output::Value(Some(Value::Number(-1)));
     let returned = call.returned.as_ref().map(|(at, output)| match (&call.request, call.number) {
         (Command::Get { .. }, 2) => (*at, &nonsense),
@@ -156,12 +156,12 @@ fn number_of_process(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct NoThird;
 
-impl Watch<Server> for NoThird {
+impl Watch<RaftNode> for NoThird {
     const ALWAYS: &'static [&'static str] = &["Two terms"];
     const SOMETIMES: &'static [&'static str] = &[];
 
-    fn watch(&mut self, moment: &Moment<'_, Server>, _: &mut Seen) -> Result<(), Violation> {
-        let leads = |node: &Server| node.is_leader() && node.current_term().0 >= 3;
+    fn watch(&mut self, moment: &Moment<'_, RaftNode>, _: &mut Seen) -> Result<(), Violation> {
+        let leads = |node: &RaftNode| node.is_leader() && node.current_term().0 >= 3;
         match leads(moment.after) {
             true => Err(Violation::new("Two terms", format!("{} leads a third one", moment.node))),
             false => Ok(()),
@@ -171,7 +171,7 @@ impl Watch<Server> for NoThird {
 
 impl Explored for Doomed {
     type Memory = NoThird;
-    fn scopes() -> Vec<Scope<Server>> {
+    fn scopes() -> Vec<Scope<RaftNode>> {
         let budget = "timers=3,crashes=2".parse().expect("a budget");
         let mut scope = Scope::new("one", "one server", 1, Raft::config(1), budget);
         scope.fires = |timer| *timer == Timer::Election;
@@ -181,8 +181,8 @@ impl Explored for Doomed {
 
 impl Explored for Forgetful {
     type Memory = Memory;
-    const SYMMETRY: Option<Symmetry<Server, Memory>> = Some(Symmetry::new());
-    fn scopes() -> Vec<Scope<Server>> {
+    const SYMMETRY: Option<Symmetry<RaftNode, Memory>> = Some(Symmetry::new());
+    fn scopes() -> Vec<Scope<RaftNode>> {
         let mut scopes = Raft::scopes();
         scopes.retain(|scope| scope.name == "sessions");
         scopes[0].opening.truncate(2);

@@ -64,7 +64,7 @@ fn round(seed: u64, only: &impl Fn(&str) -> bool) -> Vec<Sample> {
             samples.push(Sample { row, unit, value: work / before.elapsed().as_secs_f64() });
         }
     };
-    let delivered = |outcome: synod_simulator::Outcome<raft::Server>| outcome.counts.delivered as f64;
+    let delivered = |outcome: synod_simulator::Outcome<raft::RaftNode>| outcome.counts.delivered as f64;
     rate("echo", MESSAGES, &|| echo::run(echo::calm(seed), ()).counts.delivered as f64);
     rate("echo, fault pipeline and trace ring", MESSAGES, &|| {
         echo::run(echo::rough(seed), Tail::default()).counts.delivered as f64

@@ -9,7 +9,7 @@ use synod_simulator::{Config, Fault, LivenessGoal, Outcome, Simulation};
 #[path = "../../../lab/checks/src/runs.rs"]
 mod support;
 
-pub use synod_lab::raft::Server;
+pub use synod_lab::raft::RaftNode;
 pub type Watch = synod_raft::Watch<synod_kv::Store>;
 
 /// So many clients that ask again as soon as they are answered.
@@ -39,7 +39,7 @@ pub fn chaos(seed: u64, calls: u64) -> Config {
     config
 }
 
-pub fn run<O: Observer<Server>>(config: Config, observer: O) -> Outcome<Server> {
+pub fn run<O: Observer<RaftNode>>(config: Config, observer: O) -> Outcome<RaftNode> {
     run_of::<Raft, O>(config, observer)
 }
 

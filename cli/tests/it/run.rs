@@ -5,7 +5,7 @@ use serde_json::Value;
 use synod_film::Film;
 use synod_lab::{
     causality::{Causality, Unordered},
-    raft::Server,
+    raft::RaftNode,
 };
 use synod_linearizability::History;
 use synod_protocol::What;
@@ -167,8 +167,8 @@ fn the_files_can_be_read_back() {
     let trace = read("trace.jsonl");
     let reader = Reader::new(&trace[..]).expect("a header");
     assert_eq!((reader.header().algorithm.as_str(), reader.header().seed), ("raft", 7));
-    let steps: Vec<_> = reader.steps::<Server>().collect::<Result<_, _>>().expect("steps");
-    let count = |pick: &dyn Fn(&What<'_, Server>) -> bool| {
+    let steps: Vec<_> = reader.steps::<RaftNode>().collect::<Result<_, _>>().expect("steps");
+    let count = |pick: &dyn Fn(&What<'_, RaftNode>) -> bool| {
         steps.iter().filter(|step| pick(&step.what)).count() as u64
     };
     let sent = count(&|what| matches!(what, What::Sent { .. } | What::Called { .. }));
@@ -203,7 +203,7 @@ fn a_long_run_is_written_in_stretches() {
     assert!(all < 12_000_000, "{all}");
 
     let trace = fs::read(here.join("o/trace.jsonl")).expect("it was written");
-    let steps: Vec<_> = Reader::new(&trace[..]).expect("a header").steps::<Server>().collect();
+    let steps: Vec<_> = Reader::new(&trace[..]).expect("a header").steps::<RaftNode>().collect();
     let end = steps.last().expect("there are steps").as_ref().expect_err("some were left out");
     assert!(matches!(end, TraceFileError::LeftOut { .. }), "{end}");
     let lines: Vec<Value> =

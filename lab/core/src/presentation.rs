@@ -80,7 +80,9 @@ pub trait Captions<N: Node> {
 
 /// Captions that need nothing but the event or the request itself.
 pub struct Plain<N: Node> {
+    /// Returns the caption of an event; `None` hides the event.
     pub event: fn(&N::Event) -> Option<String>,
+    /// Formats a request as a person types it; `None` selects the default.
     pub request: fn(&N::Request) -> Option<String>,
 }
 

@@ -31,21 +31,27 @@ pub struct Real {
     pub ends_session: fn(&str) -> bool,
     /// The name of the promise to clients.
     pub promise: fn() -> &'static str,
+    /// Converts the calls of real clients into a history for the consistency checker.
     pub history: fn(&[Call]) -> Result<History, String>,
 }
 
 /// A call of a real client, with all its tries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
+    /// The client that made the call.
     pub client: ClientId,
+    /// The sequence number of the call within the client's session.
     pub number: u64,
+    /// The request as JSON.
     pub request: String,
+    /// The time of the first try.
     pub called: Time,
     /// `None`: the client gave up.
     pub returned: Option<(Time, String)>,
 }
 
 impl Real {
+    /// Erases the type of an algorithm.
     pub const fn of<A: Simulated>() -> Real {
         Real {
             node: |nodes| to_json(&A::real_config(nodes)).unwrap_or_default(),

@@ -48,19 +48,24 @@ pub struct Limit<'a> {
 pub struct Recorded {
     /// The hash of this run. If it differs from that of the first run, the algorithm is not deterministic.
     pub trace_hash: u64,
+    /// The OpenTelemetry spans of the run, if they were requested.
     pub spans: Option<Spans>,
     /// How many steps, and how many the run has.
     pub steps: u64,
+    /// How many steps the whole run has.
     pub of: u64,
 }
 
 /// Why a run cannot be recorded.
 #[derive(Debug, Error)]
 pub enum RecordError {
+    /// The configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
+    /// The trace cannot be written.
     #[error(transparent)]
     Trace(#[from] TraceFileError),
+    /// The steps cannot be converted into spans.
     #[error(transparent)]
     Spans(#[from] TellError),
 }

@@ -23,12 +23,15 @@ const CHECKER_STEPS: u64 = 20_000_000;
 /// Everything that is to be said of a run.
 #[derive(Debug)]
 pub struct Run {
+    /// The notable events of the run, with their times.
     pub story: Story,
     /// What the algorithm sums up: elections, for Raft.
     pub summary: Map<String, Value>,
+    /// The algorithm's summary in one line.
     pub summary_line: String,
     /// An invariant that was violated, or a node's assertion.
     pub violation: Option<Violation>,
+    /// Whether the cluster made progress after the faults ended.
     pub liveness: Liveness,
     /// The same in words, with the calls that still wait if the cluster does not serve.
     pub after_the_heal: String,
@@ -36,7 +39,9 @@ pub struct Run {
     pub promise: (&'static str, Judged),
     /// The name of the property that a run violates if it breaks this promise.
     pub property: &'static str,
+    /// The history of the clients' calls.
     pub history: History,
+    /// The simulator's counters.
     pub counts: Counts,
     /// The times that clients waited for their answers; `None`: nobody got one.
     pub waits: Option<Waits>,
@@ -44,7 +49,9 @@ pub struct Run {
     pub sometimes: Tally,
     /// The rules of the scenario that never struck anybody, counted from 1.
     pub idle_rules: Vec<usize>,
+    /// A hash of all steps. Equal runs have equal hashes.
     pub trace_hash: u64,
+    /// The virtual time at which the run ended.
     pub end: Time,
 }
 
@@ -71,8 +78,10 @@ impl Waits {
 /// Why a run cannot be told.
 #[derive(Debug, Error)]
 pub enum RunError {
+    /// The configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
+    /// The clients' calls do not form a valid history.
     #[error("{0}")]
     History(String),
 }

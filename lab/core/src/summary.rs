@@ -36,6 +36,12 @@ pub trait Summary<N: Node> {
 pub use Summary as Chronicle;
 pub use waits::Waits;
 
+/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
+#[doc(hidden)]
+#[deprecated(note = "the trait was renamed to `Summary`")]
+#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
+pub const Chronicle: () = ();
+
 /// The summary of an algorithm that has none: a run's story is then of faults, crashes and restarts.
 #[derive(Clone, Copy, Debug)]
 pub struct Untold;
@@ -49,6 +55,7 @@ impl<N: Node> Summary<N> for Untold {
 /// A line of the story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
+    /// The text, without the time.
     pub text: Cow<'static, str>,
     /// Only `--verbose` shows it.
     pub is_detail: bool,
@@ -57,10 +64,12 @@ pub struct Line {
 }
 
 impl Line {
+    /// Creates a line for a notable event.
     pub fn new(text: impl Into<Cow<'static, str>>) -> Line {
         Line { text: text.into(), is_detail: false, is_moment: true }
     }
 
+    /// Creates a line that only `--verbose` shows.
     pub fn detail(text: impl Into<Cow<'static, str>>) -> Line {
         Line { text: text.into(), is_detail: true, is_moment: false }
     }
@@ -73,7 +82,9 @@ impl Line {
 
 /// Watches a run and keeps the lines of its story: faults, crashes and restarts, and what the algorithm's summary picks.
 pub struct Storyteller<N: Node> {
+    /// The algorithm's own summary, which picks the events.
     pub algorithm: Box<dyn Summary<N>>,
+    /// The lines that were collected so far.
     pub lines: Story,
 }
 

@@ -26,6 +26,7 @@ mod explored;
 mod kept;
 mod late;
 mod lock;
+mod old_names;
 mod repeated;
 mod small_scope;
 mod tokens;

@@ -45,6 +45,12 @@ pub use protocols::CommitProtocol;
 #[doc(hidden)]
 pub use protocols::CommitProtocol as Style;
 
+/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
+#[doc(hidden)]
+#[deprecated(note = "the trait was renamed to `CommitProtocol`")]
+#[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
+pub const Style: () = ();
+
 /// Atomic commit by the protocol `P`, as tests and the list of algorithms name it: `Commit<TwoPhase>`.
 #[derive(Debug)]
 pub struct Commit<P>(PhantomData<P>);

@@ -52,7 +52,8 @@ pub type Craq = ChainReplication<AtEveryServer>;
 pub type ChainNode = synod_chain_replication::Chain<Store>;
 /// The name of this type in version 0.1.0.
 #[doc(hidden)]
-pub use ChainNode as Server;
+#[deprecated(note = "renamed to `ChainNode`")]
+pub type Server = ChainNode;
 
 /// Both algorithms: they differ in where reads are answered.
 #[derive(Debug)]

@@ -52,7 +52,8 @@ pub use watch::Watch;
 
 /// The name of this type in version 0.1.0.
 #[doc(hidden)]
-pub use ChainRaftNode as Server;
+#[deprecated(note = "renamed to `ChainRaftNode`")]
+pub type Server = ChainRaftNode;
 
 /// Chain replication with replicated masters, as tests and the list of algorithms name it.
 #[derive(Debug)]

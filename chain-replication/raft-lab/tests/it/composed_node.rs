@@ -8,7 +8,7 @@ use proptest::{collection::vec, prelude::*, sample::select};
 use synod_chain_replication::{
     self as chain, Ask, Body, ChainEvent, ChainMessage, Change, Configuration, Entry, Epoch, Index, Round,
 };
-use synod_chain_replication_raft_lab::chain_raft::{self, ChainRaft, Event, MASTER, Message, Server};
+use synod_chain_replication_raft_lab::chain_raft::{self, ChainRaft, ChainRaftNode, Event, MASTER, Message};
 use synod_kv::{Command, Store, Value};
 use synod_protocol::{
     Algorithm, Caller, ClientId, Effect, Effects, Input, NodeId, Replicated, Shared, Time,
@@ -163,7 +163,7 @@ proptest! {
         let config = ChainRaft::config(nodes);
         let (mut looked, mut latest) = (Ok(()), (Term(0), Epoch(0)));
         let found_out = catch_unwind(AssertUnwindSafe(|| {
-            looked = survives::<Server>(&config, NodeId(id), &inputs, |node, disk| {
+            looked = survives::<ChainRaftNode>(&config, NodeId(id), &inputs, |node, disk| {
                 let (raft, chain) = halves(disk);
                 let (now, same) = match (node.master(), node.chain()) {
                     (Some(master), _) => ((master.current_term(), latest.1), *master.log() == raft.log),
@@ -191,7 +191,7 @@ fn halves(disk: &chain_raft::Disk) -> (raft::Persistent<Ask>, chain::Persistent<
     (raft, serde_json::from_value(part("chain")).expect("it was written"))
 }
 
-fn effects(node: &mut Server, from: u32, message: Message) -> Vec<Effect<Server>> {
+fn effects(node: &mut ChainRaftNode, from: u32, message: Message) -> Vec<Effect<ChainRaftNode>> {
     let mut out = Effects::default();
     out.step(Time::ZERO, node, &Input::Message(NodeId(from), message));
     out.drain().collect()
@@ -202,7 +202,7 @@ fn effects(node: &mut Server, from: u32, message: Message) -> Vec<Effect<Server>
 fn nobody_takes_the_masters_name() {
     let config = ChainRaft::config(5);
     let mut out = Effects::default();
-    let mut server: Server = out.boot(Time::ZERO, NodeId(4), &config, Default::default());
+    let mut server: ChainRaftNode = out.boot(Time::ZERO, NodeId(4), &config, Default::default());
     let forged = Configuration { epoch: Epoch(9), chain: vec![NodeId(4)], joining: None, serves: true };
     let message = || Message::Chain(ChainMessage { epoch: Epoch(9), body: Body::Configured(forged.clone()) });
     for from in [MASTER.0, 4, 5, 9] {
@@ -223,15 +223,16 @@ fn a_master_decides_in_whatever_term_it_leads() {
         let vote = raft::Record::Vote { current_term: Term(term), voted_for: None };
         synod_protocol::Durable::apply(&mut disk, &chain_raft::Record::Raft(vote));
         let mut out = Effects::default();
-        let mut master: Server = out.boot(Time::ZERO, NodeId(1), &config, disk);
+        let mut master: ChainRaftNode = out.boot(Time::ZERO, NodeId(1), &config, disk);
         let mut fire = |timer| {
             out.step(Time::ZERO, &mut master, &Input::Timer(timer));
             out.as_slice().to_vec()
         };
         fire(chain_raft::Timer::Raft(raft::Timer::Election));
         let done = fire(chain_raft::Timer::Chain(chain::Timer::Detect));
-        let decided =
-            |it: &Effect<Server>| matches!(it, Effect::Event(Event::Chain(ChainEvent::Excluded { .. })));
+        let decided = |it: &Effect<ChainRaftNode>| {
+            matches!(it, Effect::Event(Event::Chain(ChainEvent::Excluded { .. })))
+        };
         assert!(done.iter().any(decided), "term {term}: {done:?}");
     }
 }

@@ -38,6 +38,7 @@ impl<R> Default for Waits<R> {
 }
 
 impl<R: Clone> Waits<R> {
+    /// Observes the next step of the run.
     pub fn watch<N: Node<Request = R>>(&mut self, step: &Step<'_, N>) {
         self.now = step.at;
         match &step.what {

@@ -51,7 +51,8 @@ pub struct MultiPaxos;
 pub type MultiPaxosNode = multi::MultiPaxos<Store>;
 /// The name of this type in version 0.1.0.
 #[doc(hidden)]
-pub use MultiPaxosNode as Server;
+#[deprecated(note = "renamed to `MultiPaxosNode`")]
+pub type Server = MultiPaxosNode;
 /// A command of the store, or a wish for other acceptors.
 pub type Request = multi::Request<Command>;
 /// The store's answer, or what became of the wish.

@@ -47,7 +47,8 @@ pub struct Paxos;
 pub type PaxosNode = single::Paxos<Proposal>;
 /// The name of this type in version 0.1.0.
 #[doc(hidden)]
-pub use PaxosNode as Server;
+#[deprecated(note = "renamed to `PaxosNode`")]
+pub type Server = PaxosNode;
 
 impl Algorithm for Paxos {
     type Node = PaxosNode;

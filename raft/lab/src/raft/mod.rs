@@ -68,7 +68,8 @@ pub struct Raft;
 pub type RaftNode = synod_raft::Raft<Store>;
 /// The name of this type in version 0.1.0.
 #[doc(hidden)]
-pub use RaftNode as Server;
+#[deprecated(note = "renamed to `RaftNode`")]
+pub type Server = RaftNode;
 
 impl Algorithm for Raft {
     type Node = RaftNode;
