@@ -1,194 +1,212 @@
-//! Which crate may know which: four floors, and edges strictly down.
+//! Which crate may depend on which.
 //!
-//! Floor 1 (algorithms) and floor 2 (harnesses) never meet, and no two crates of one floor do: they meet
-//! on floor 3, through `protocol`. That is what lets one source of an algorithm be driven by a model
-//! checker, a simulator and a real runtime.
-use cargo_metadata::{DependencyKind, MetadataCommand};
+//! Algorithms and harnesses never depend on each other. They share `protocol`, and the lab crates put them together. That is why a
+//! model checker, a simulator and a real runtime can all run the same source of an algorithm.
+//!
+//! Crates are named here without `synod-`: `raft-lab` is the package `synod-raft-lab`, in the folder `raft/lab`.
+use serde::Deserialize;
+use synod_tests_child::Program;
 
-/// A crate of this repository, by its folder; its package is `synod-<folder>`, or `synod` in the folder of that name. A folder within
-/// another is written with a hyphen.
-struct Room {
-    folder: &'static str,
-    /// Crates of this repository that it may depend on.
-    knows: Knows,
-    /// Crates from elsewhere that it may depend on; `ANY` allows all but the [`RESERVED`] ones.
-    needs: &'static [&'static str],
+use crate::files::root;
+
+/// What one crate may depend on.
+struct Rule {
+    name: &'static str,
+    /// Crates of this repository, by name or as one of the groups [`PARTS`] and [`FAMILY_LABS`].
+    ours: &'static [&'static str],
+    /// Crates from elsewhere. [`ANY`] allows all but the [`RESERVED`] ones.
+    others: &'static [&'static str],
     why: &'static str,
 }
 
-enum Knows {
-    Only(&'static [&'static str]),
-    /// All that is not itself on floor 3, and these compositions.
-    EverythingBelowAnd(&'static [&'static str]),
-}
-use Knows::{EverythingBelowAnd, Only};
+/// The crates below the lab, such as algorithms and harnesses: all whose rule names no group, except `lab-core`.
+const PARTS: &str = "(parts)";
+/// The lab crates of the families of algorithms, whose names end in `-lab`.
+const FAMILY_LABS: &str = "(family labs)";
 
 const ANY: &[&str] = &["*"];
-/// Both work without `std`.
-const PURE_WITH_JSON: &[&str] = &["serde", "serde_json"];
+/// A crate with one of these two lists must be `no_std`.
+const SERDE: &[&str] = &["serde"];
+const SERDE_AND_JSON: &[&str] = &["serde", "serde_json"];
 
-/// Every crate but the plain algorithms: one that is not here is judged as an [`ALGORITHM`], and so a new algorithm needs no line.
-const HOUSE: &[Room] = &[
-    // floor 0
-    room("protocol", Only(&[]), &["serde"], "depends on no other crate, so that all may depend on it"),
-    room(
+/// The rule for a crate that [`RULES`] does not name. A new algorithm therefore needs no line.
+const ALGORITHM: Rule = rule(
+    "",
+    &["protocol", "vector-clock", "quorum-hashing"],
+    SERDE,
+    "an algorithm uses no harness, no lab crate and no other algorithm (a crate of another kind needs a line in RULES)",
+);
+
+/// The rule for every crate of [`FAMILY_LABS`]. One may build on another, as a chain with Raft for its master does.
+const FAMILY_LAB: Rule = rule(
+    "",
+    &[PARTS, "lab-core", FAMILY_LABS],
+    ANY,
+    "a family's lab crate is below the list of algorithms and the program",
+);
+
+const RULES: &[Rule] = &[
+    // Foundations.
+    rule("protocol", &[], SERDE, "it depends on no other crate, so that all may depend on it"),
+    rule(
         "linearizability-histories",
-        Only(&[]),
+        &[],
         &["serde", "serde_json", "thiserror"],
-        "reads histories, and judges none",
+        "it reads histories, and judges none",
     ),
-    room(
+    rule(
         "linearizability-core",
-        Only(&["linearizability-histories"]),
+        &["linearizability-histories"],
         &["serde", "serde_json", "thiserror"],
         "the search knows no weaker model and no transaction",
     ),
-    room(
+    rule(
         "linearizability-isolation",
-        Only(&["linearizability-histories", "linearizability-core"]),
+        &["linearizability-histories", "linearizability-core"],
         &["thiserror"],
         "weaker models and transactions build on the search",
     ),
-    room(
+    rule(
         "linearizability",
-        Only(&["linearizability-histories", "linearizability-core", "linearizability-isolation"]),
+        &["linearizability-histories", "linearizability-core", "linearizability-isolation"],
         &[],
-        "judges histories of any store, also of those that were not made here",
+        "it judges histories of any store, also of those that were not made here",
     ),
-    room("vector-clock", Only(&[]), &["serde"], "plain values"),
-    room("quorum-hashing", Only(&["protocol"]), &[], "plain functions, with the hash of `protocol`"),
-    room(
+    rule("vector-clock", &[], SERDE, "clocks are plain values"),
+    rule("quorum-hashing", &["protocol"], SERDE, "it has plain functions, with the hash of `protocol`"),
+    rule(
         "runtime-log",
-        Only(&[]),
+        &[],
         &["serde", "serde_json", "thiserror"],
         "the simulator and real nodes share the log, so it knows neither",
     ),
-    // floor 1
-    room("raft", Only(&["protocol"]), PURE_WITH_JSON, "an algorithm, whose snapshots are JSON"),
-    room("broadcast", Only(&["protocol", "vector-clock"]), &["serde"], "causal order is a vector clock"),
-    room("crdt", Only(&["protocol", "vector-clock"]), &["serde"], "a CRDT's context is a vector clock"),
-    room(
+    // Algorithms and applications that differ from `ALGORITHM`.
+    rule("raft", &["protocol"], SERDE_AND_JSON, "it is an algorithm, whose snapshots are JSON"),
+    rule(
         "text",
-        Only(&["vector-clock", "crdt"]),
+        &["vector-clock", "crdt"],
         &["flate2", "ropey", "serde", "thiserror"],
-        "names are Lamport stamps, and tests hold it to the plain sequence of `crdt`",
+        "its names are Lamport stamps, and its tests compare it with the plain sequence of `crdt`",
     ),
-    room(
+    rule(
         "kv",
-        Only(&["protocol", "linearizability"]),
+        &["protocol", "linearizability"],
         &["serde", "sha2"],
-        "an application, and its sequential model",
+        "it is an application, with its sequential model",
     ),
-    room(
-        "mapreduce",
-        Only(&["protocol"]),
-        &["serde"],
-        "an algorithm, which has a name here for `mapreduce-files`",
-    ),
-    room(
-        "quorum",
-        Only(&["protocol", "vector-clock", "quorum-hashing"]),
-        &["serde"],
-        "Dynamo's versions are dotted sets, and its keys lie on a ring",
-    ),
-    // floor 2
-    room(
-        "simulator",
-        Only(&["protocol", "linearizability", "runtime-log"]),
-        ANY,
-        "a run ends with a verdict on its history",
-    ),
-    room("model-check", Only(&["protocol"]), ANY, HARNESS),
-    room(
+    // Harnesses.
+    rule("simulator", &["protocol", "linearizability", "runtime-log"], ANY, HARNESS),
+    rule("model-check", &["protocol"], ANY, HARNESS),
+    rule(
         "runtime-driver",
-        Only(&["protocol", "runtime-log"]),
+        &["protocol", "runtime-log"],
         &["serde_json"],
         "it is compiled for each algorithm, and so has no socket",
     ),
-    room("runtime", Only(&["protocol", "runtime-log", "runtime-driver"]), ANY, HARNESS),
-    room("telemetry", Only(&["protocol"]), ANY, HARNESS),
-    room("tla", Only(&[]), ANY, "specs know no code; what binds them to it is a composition"),
-    // floor 3
-    room(
-        "film",
-        Only(&["protocol", "telemetry"]),
+    rule("runtime", &["protocol", "runtime-log", "runtime-driver"], ANY, HARNESS),
+    rule("telemetry", &["protocol"], ANY, HARNESS),
+    rule("tla", &[], ANY, "specs know no code; the lab crates connect the two"),
+    // Tools.
+    rule("film", &["protocol", "telemetry"], ANY, "it draws a trace file, and knows no algorithm"),
+    rule("mapreduce-files", &["protocol", "mapreduce"], ANY, "it is a harness for this one algorithm"),
+    rule("teaching-pointer", &[], &[], "a course lab's given code depends on it, and must build quickly"),
+    rule("teaching", &[], ANY, "it reads source text and starts Cargo, and so builds in seconds"),
+    rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),
+    // The lab, and what builds on it.
+    rule(
+        "lab-core",
+        &[
+            "protocol",
+            "linearizability",
+            "vector-clock",
+            "kv",
+            "simulator",
+            "model-check",
+            "telemetry",
+            "runtime-driver",
+            "film",
+        ],
         ANY,
-        "it draws what a trace file says, and so knows the file and no algorithm",
+        "the generic lab names no algorithm, so an edit to an algorithm does not compile it again",
     ),
-    room(
-        "mapreduce-files",
-        Only(&["protocol", "mapreduce"]),
-        ANY,
-        "real files are a harness of this one algorithm, and know no other",
-    ),
-    room("lab", EverythingBelowAnd(&["film"]), ANY, "the library of compositions knows no program"),
-    room("teaching-pointer", Only(&[]), &[], "given code depends on it, and must not wait for more to build"),
-    room(
+    rule("lab-checks", &[PARTS, "lab-core"], ANY, "the shared tests are generic"),
+    rule("lab", &["lab-core", FAMILY_LABS], &[], "it has only the list of algorithms"),
+    rule(
         "teaching-judge",
-        EverythingBelowAnd(&["lab"]),
+        &[PARTS, "lab-core", "lab"],
         ANY,
         "it judges with the library, and knows no program",
     ),
-    room("teaching", Only(&[]), ANY, "it reads source text and starts Cargo, and so builds in seconds"),
-    room("cli", EverythingBelowAnd(&["lab"]), ANY, "the program prints what the library does"),
-    room("synod", EverythingBelowAnd(&["lab", "cli"]), ANY, "the library and the program under one name"),
-    room("tests", EverythingBelowAnd(&["lab", "cli", "synod"]), ANY, DRIVES_THE_SAME),
-    room("bench", EverythingBelowAnd(&["lab", "cli", "synod"]), ANY, DRIVES_THE_SAME),
-    room("fuzz", EverythingBelowAnd(&["lab"]), ANY, DRIVES_THE_SAME),
-    room(
-        "xtask",
-        EverythingBelowAnd(&[]),
+    rule(
+        "cli-verbs",
+        &[PARTS, "lab-core"],
         ANY,
-        "it starts other programs, and needs none of them to be built",
+        "the subcommands take the list of algorithms at run time, so they compile beside the lab crates",
     ),
+    rule("cli", &[PARTS, "lab", "cli-verbs"], ANY, "the program hands the list to the subcommands"),
+    rule("synod", &[PARTS, "lab", "cli"], ANY, "it has the library and the program under one name"),
+    rule("tests", &[PARTS, "lab", "cli", "synod"], ANY, "the tests run what users run"),
+    rule("xtask", &[PARTS], ANY, "it starts other programs, and needs none of them to be built"),
 ];
 
-const ALGORITHM: Room = room(
-    "",
-    Only(&["protocol"]),
-    &["serde"],
-    "an algorithm knows only `protocol`: no harness, no other algorithm (a crate of another kind needs a line in HOUSE)",
-);
-const HARNESS: &str = "a harness drives any node and knows none";
-const DRIVES_THE_SAME: &str = "tests and benches drive the very compositions that users run";
+const HARNESS: &str = "a harness drives any node, and knows no algorithm and no other harness";
 
-/// A crate's own tests may also run it with the application and judge its history: that makes no edge
-/// for those who use it. They stay within floor 0 otherwise; what needs an algorithm *and*
-/// a harness is a test of floor 3.
-const ALSO_IN_TESTS: &[&str] = &["protocol", "linearizability", "kv"];
+/// What the tests of a crate may use beyond its rule. `*` stands for every crate.
+const IN_TESTS: &[(&str, &[&str])] = &[
+    // Any crate's tests may run it with the key–value store, and judge the history.
+    ("*", &["protocol", "linearizability", "kv", "tests-child"]),
+    (FAMILY_LABS, &["lab-checks"]),
+    // One unit test needs the steps of some node.
+    ("lab-core", &["raft"]),
+    // These tests need runs of real algorithms.
+    ("tla", &[PARTS, "lab", "lab-checks"]),
+    ("cli-verbs", &["lab"]),
+    ("tests", &["lab-checks"]),
+];
 
-/// Crates whose tests hold runs of the real code to what the crate says: these tests drive the library, as `tests` does.
-const COMPOSES_IN_TESTS: &[&str] = &["tla"];
+/// These crates are not published, so only tests may use them.
+const ONLY_FOR_TESTS: &[&str] = &["tests-child", "lab-checks"];
 
-/// Names, and whatever begins with them and a hyphen, that only these crates may say, in any section.
+/// Only these crates may depend on a crate of this name, or on one whose name begins with it and a hyphen. That holds for tests too.
 const RESERVED: &[(&str, &[&str], &str)] = &[
-    ("tokio", &["runtime", "telemetry"], "sockets and threads are the runtime's, and the exporter's"),
-    ("tonic", &["runtime", "telemetry"], "gRPC is the runtime's, and the exporter's"),
-    ("opentelemetry", &["telemetry"], "everyone else speaks in steps"),
+    ("tokio", &["runtime", "telemetry"], "only the runtime and the exporter have sockets"),
+    ("tonic", &["runtime", "telemetry"], "only the runtime and the exporter speak gRPC"),
+    ("opentelemetry", &["telemetry"], "all other crates describe a run by its steps"),
     ("stateright", &["model-check"], "the model checker can be changed in one place"),
-    ("tla-checker", &["tla"], "two engines check the specs, and others see neither"),
+    ("tla-checker", &["tla"], "two engines check the specs, and other crates see neither"),
 ];
 
-const fn room(folder: &'static str, knows: Knows, needs: &'static [&'static str], why: &'static str) -> Room {
-    Room { folder, knows, needs, why }
+const fn rule(
+    name: &'static str,
+    ours: &'static [&'static str],
+    others: &'static [&'static str],
+    why: &'static str,
+) -> Rule {
+    Rule { name, ours, others, why }
 }
 
 #[test]
-fn every_edge_goes_down_and_is_on_the_list() {
-    let edges = edges_of_this_repository();
-    assert!(edges.len() > 30, "cargo metadata showed only {} edges", edges.len());
-    let breaches = breaches(&edges);
+fn every_dependency_is_allowed() {
+    let packages = packages();
+    let edges: Vec<_> = packages.iter().flat_map(Package::edges).collect();
+    assert!(edges.len() > 30, "cargo metadata showed only {} dependencies", edges.len());
+    let told = |edge: &Edge<'_>| Some(format!("{} -> {}: {}", edge.from, edge.to, breach(edge)?));
+    let breaches: Vec<_> = edges.iter().filter_map(told).collect();
     assert!(
         breaches.is_empty(),
-        "{}\nargue for a new edge in docs/decisions.md, and change the list in the same commit",
+        "{}\nargue for a new dependency in docs/decisions.md, and change the rule in the same commit",
         breaches.join("\n")
     );
+    for Rule { name, .. } in RULES {
+        let exists = packages.iter().any(|package| short(&package.name) == Some(name));
+        assert!(exists, "there is a rule for {name}, and no such crate");
+    }
 }
 
 #[test]
-fn the_judge_of_edges_sees_each_kind_of_breach() {
+fn each_kind_of_wrong_dependency_is_refused() {
     let bad = [
-        ("synod-protocol -> synod-linearizability", "floor 0 knows nobody"),
+        ("synod-protocol -> synod-linearizability", "`protocol` uses nothing"),
         ("synod-raft -> synod-simulator", "an algorithm and a harness"),
         ("synod-raft -> synod-kv", "outside its tests"),
         ("synod-raft -> synod-paxos", "two algorithms"),
@@ -198,131 +216,162 @@ fn the_judge_of_edges_sees_each_kind_of_breach() {
         ("synod-simulator => synod-raft", "a harness and an algorithm, in tests"),
         ("synod-telemetry -> synod-kv", "a harness and the application"),
         ("synod-lab -> synod-cli", "the library and the program"),
-        ("synod-cli -> synod", "the program and the name for all"),
+        ("synod-cli -> synod", "the program and the crate that re-exports it"),
         ("synod-cli -> synod-xtask", "two programs"),
         ("synod-xtask => synod-cli", "two programs, in tests"),
-        ("synod-tests => synod-xtask", "a composition without an algorithm"),
+        ("synod-tests => synod-xtask", "the tests and a tool that starts them"),
         ("synod-simulator => synod-lab", "a harness and the library, in tests"),
         ("synod-raft -> rand", "chance in an algorithm"),
         ("synod-protocol -> thiserror", "more than `protocol` needs"),
         ("synod-simulator -> tokio", "a runtime in the simulator"),
         ("synod-cli -> tokio-stream", "a part of a reserved name"),
-        ("synod-runtime -> opentelemetry-proto", "another's name"),
+        ("synod-runtime -> opentelemetry-proto", "a name that is reserved for another crate"),
         ("synod-cli => stateright", "a reserved name, in tests"),
         ("synod-cli -> tla-checker", "one engine of two"),
         ("synod-film -> synod-raft", "a picture for one algorithm"),
         ("synod-tla -> synod-raft", "a spec and the code that it is about"),
-        ("synod-tla -> synod-lab", "a spec and a composition, outside its tests"),
-        ("synod-tla => synod-cli", "a composition that prints"),
+        ("synod-tla -> synod-lab", "a spec and the lab, outside its tests"),
+        ("synod-tla => synod-cli", "a spec and the program"),
         ("synod-raft => tokio", "a reserved name, in an algorithm's tests"),
-        ("synod-blockchain -> synod-simulator", "a new algorithm and a harness"),
-        ("synod-blockchain -> rand", "chance in a new algorithm"),
-        ("synod-raft -> synod-blockchain", "an algorithm and a new one"),
-        ("blockchain -> serde", "a package without the prefix"),
+        ("synod-gossip -> synod-simulator", "a new algorithm and a harness"),
+        ("synod-gossip -> rand", "chance in a new algorithm"),
+        ("synod-raft -> synod-gossip", "an algorithm and a new one"),
+        ("gossip -> serde", "a package without the prefix"),
+        ("synod-gossip => synod-gossip-lab", "an algorithm and its lab crate, in tests"),
+        ("synod-gossip => synod-lab-core", "an algorithm and the generic lab, in tests"),
+        ("synod-gossip => synod-lab-checks", "an algorithm and the shared tests"),
+        ("synod-lab-core -> synod-raft", "the generic lab and an algorithm"),
+        ("synod-lab-core -> synod-gossip", "the generic lab and a new algorithm"),
+        ("synod-lab-core => synod-raft-lab", "the generic lab and a lab crate, in tests"),
+        ("synod-cli-verbs -> synod-lab", "the subcommands and the list"),
+        ("synod-cli-verbs -> synod-raft-lab", "the subcommands and a lab crate"),
+        ("synod-gossip-lab => synod-lab", "one family's tests would compile all families"),
+        ("synod-gossip-lab -> synod-lab-checks", "an unpublished crate, outside tests"),
+        ("synod-cli -> synod-tests-child", "an unpublished crate, outside tests"),
+        ("synod-lab -> synod-raft", "the list and an algorithm without its lab crate"),
     ];
     for (edge, why) in bad {
-        assert!(breach(&parse(edge)).is_some(), "{edge} got away: {why}");
+        assert!(breach(&parse(edge)).is_some(), "{edge} is allowed: {why}");
     }
     let good = [
         "synod-raft -> synod-protocol",
         "synod-raft -> serde",
         "synod-raft => synod-kv",
         "synod-raft => proptest",
-        "synod-crdt -> synod-vector-clock",
         "synod-simulator -> rand",
         "synod-telemetry => tokio-stream",
         "synod-telemetry -> opentelemetry",
-        "synod-model-check -> stateright",
         "synod-tests => synod-raft",
-        "synod-tests => synod-cli",
-        "synod-tests => synod",
-        "synod-lab -> synod-raft",
-        "synod-film -> synod-telemetry",
-        "synod-cli -> synod-lab",
-        "synod -> synod-lab",
         "synod-tla => synod-lab",
-        "synod-blockchain -> synod-protocol",
-        "synod-lab -> synod-blockchain",
-        "synod-tla => synod-raft",
-        "synod-cli -> synod-simulator",
         "synod-cli -> tokiology",
+        "synod-cli-verbs => synod-lab",
+        // A new family needs no line in the rules.
+        "synod-gossip -> synod-protocol",
+        "synod-gossip -> synod-vector-clock",
+        "synod-gossip-lab -> synod-gossip",
+        "synod-gossip-lab -> synod-simulator",
+        "synod-gossip-lab -> synod-lab-core",
+        "synod-gossip-lab -> synod-raft-lab",
+        "synod-gossip-lab => synod-lab-checks",
+        "synod-lab -> synod-gossip-lab",
     ];
     for edge in good {
         assert_eq!(breach(&parse(edge)), None, "{edge}");
     }
 }
 
-/// `a -> b`, or `a => b` if only a's tests know b.
-fn parse(edge: &str) -> Edge {
-    let in_tests = edge.contains(" => ");
-    let (from, to) = edge.split_once(if in_tests { " => " } else { " -> " }).expect("an arrow");
-    Edge { from: from.into(), to: to.into(), in_tests }
-}
-
-struct Edge {
-    from: String,
-    to: String,
+struct Edge<'a> {
+    from: &'a str,
+    to: &'a str,
     in_tests: bool,
 }
 
-/// As the manifests declare them: nothing is resolved, downloaded or written.
-fn edges_of_this_repository() -> Vec<Edge> {
-    let metadata = MetadataCommand::new()
-        .manifest_path(concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.toml"))
-        .no_deps()
-        .other_options(["--offline".to_owned()])
-        .exec()
-        .expect("cargo metadata describes this repository");
-    let edge = |from: &str, dependency: &cargo_metadata::Dependency| Edge {
-        from: from.to_owned(),
-        to: dependency.name.to_string(),
-        in_tests: dependency.kind == DependencyKind::Development,
-    };
-    let packages = metadata.packages.iter();
-    let edges = packages.flat_map(|p| p.dependencies.iter().map(|dependency| edge(&p.name, dependency)));
-    // With an edge to itself, a crate turns on a feature of its own for its tests.
-    edges.filter(|edge| edge.from != edge.to).collect()
+/// Reads `a -> b`, or `a => b` if only the tests of a use b.
+fn parse(edge: &str) -> Edge<'_> {
+    let in_tests = edge.contains(" => ");
+    let (from, to) = edge.split_once(if in_tests { " => " } else { " -> " }).expect("an arrow");
+    Edge { from, to, in_tests }
 }
 
-fn breaches(edges: &[Edge]) -> Vec<String> {
-    edges.iter().filter_map(|edge| Some(format!("{} -> {}: {}", edge.from, edge.to, breach(edge)?))).collect()
+#[derive(Deserialize)]
+struct Package {
+    name: String,
+    dependencies: Vec<Dependency>,
 }
 
-fn breach(edge: &Edge) -> Option<String> {
-    let Some(room) = find(&edge.from) else {
-        return Some(format!("{} is no package of this repository: its name begins with synod-", edge.from));
+#[derive(Deserialize)]
+struct Dependency {
+    name: String,
+    kind: Option<String>,
+}
+
+impl Package {
+    /// A crate depends on itself only to turn on a feature for its tests, so that dependency is left out.
+    fn edges(&self) -> impl Iterator<Item = Edge<'_>> {
+        self.dependencies.iter().filter(|it| it.name != self.name).map(|it| Edge {
+            from: &self.name,
+            to: &it.name,
+            in_tests: it.kind.as_deref() == Some("dev"),
+        })
+    }
+}
+
+/// The packages of the workspace, as their manifests declare them. Cargo resolves, downloads and writes nothing for this.
+fn packages() -> Vec<Package> {
+    #[derive(Deserialize)]
+    struct Metadata {
+        packages: Vec<Package>,
+    }
+    let mut cargo = Program::new(env!("CARGO"));
+    let output =
+        cargo.args(["metadata", "--no-deps", "--offline", "--format-version=1"]).current_dir(root()).output();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    serde_json::from_slice::<Metadata>(&output.stdout).expect("Cargo prints its metadata").packages
+}
+
+/// Says why a dependency is not allowed.
+fn breach(edge: &Edge<'_>) -> Option<String> {
+    let Some(from) = short(edge.from) else {
+        return Some("the name of a package of this repository begins with synod-".into());
     };
-    if let Some(to) = find(&edge.to) {
-        let composes = edge.in_tests && COMPOSES_IN_TESTS.contains(&room.folder);
-        let is_below = matches!(to.knows, Only(_));
-        let allowed = match room.knows {
-            _ if composes => is_below || to.folder == "lab",
-            EverythingBelowAnd(compositions) => is_below || compositions.contains(&to.folder),
-            Only(list) => list.contains(&to.folder) || edge.in_tests && ALSO_IN_TESTS.contains(&to.folder),
-        };
-        return (!allowed).then(|| room.why.to_owned());
+    let rule = rule_of(from);
+    if let Some(to) = short(edge.to) {
+        if ONLY_FOR_TESTS.contains(&to) && !edge.in_tests {
+            return Some("only tests may use this crate".into());
+        }
+        let in_tests = IN_TESTS.iter().filter(|(whose, _)| edge.in_tests && is_in(from, whose));
+        let mut allowed = rule.ours.iter().chain(in_tests.flat_map(|(_, more)| *more));
+        return (!allowed.any(|group| is_in(to, group))).then(|| rule.why.to_owned());
     }
     let is_part_of =
         |name: &str| edge.to.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'));
     if let Some((name, owners, why)) = RESERVED.iter().find(|(name, ..)| is_part_of(name)) {
-        return (!owners.contains(&room.folder)).then(|| format!("only {owners:?} may name {name}: {why}"));
+        return (!owners.contains(&from)).then(|| format!("only {owners:?} may name {name}: {why}"));
     }
-    let allowed = edge.in_tests || room.needs == ANY || room.needs.contains(&edge.to.as_str());
-    (!allowed).then(|| format!("{} needs no more than {:?}", room.folder, room.needs))
+    let allowed = edge.in_tests || rule.others == ANY || rule.others.contains(&edge.to);
+    (!allowed).then(|| format!("{from} needs no more than {:?}", rule.others))
 }
 
-/// The room of a package, if it is one of this repository.
-fn find(package: &str) -> Option<&'static Room> {
-    let folder = if package == "synod" { package } else { package.strip_prefix("synod-")? };
-    Some(room_of(folder))
+/// The name of a package in the rules, if it belongs to this repository.
+fn short(package: &str) -> Option<&str> {
+    if package == "synod" { Some(package) } else { package.strip_prefix("synod-") }
 }
 
-fn room_of(folder: &str) -> &'static Room {
-    HOUSE.iter().find(|room| room.folder == folder).unwrap_or(&ALGORITHM)
+fn rule_of(name: &str) -> &'static Rule {
+    let by_pattern = if is_in(name, FAMILY_LABS) { &FAMILY_LAB } else { &ALGORITHM };
+    RULES.iter().find(|rule| rule.name == name).unwrap_or(by_pattern)
 }
 
-/// Does the compiler itself keep this crate from clocks, threads, sockets and files? Those of floors 0 and 1 that need nothing but
-/// serde can do without `std`.
+fn is_in(name: &str, group: &str) -> bool {
+    match group {
+        "*" => true,
+        FAMILY_LABS => name.ends_with("-lab"),
+        PARTS => name != "lab-core" && !rule_of(name).ours.iter().any(|it| [PARTS, FAMILY_LABS].contains(it)),
+        _ => name == group,
+    }
+}
+
+/// Whether the crate in this folder must be `no_std`, so that the compiler keeps clocks, threads, sockets and files out of it.
 pub(crate) fn is_pure(folder: &str) -> bool {
-    [&["serde"], PURE_WITH_JSON].contains(&room_of(folder).needs)
+    [SERDE, SERDE_AND_JSON].contains(&rule_of(&folder.replace('/', "-")).others)
 }

@@ -1,13 +1,22 @@
 //! One binary: links once, and runs what no single crate can test.
 
-// The rules of the house.
+// The rules of the repository.
+mod files;
 mod architecture;
+mod tidy;
+mod docs;
+mod listed;
+mod mutants;
+
+// The crate with which tests start processes.
+#[cfg(unix)]
+mod children;
+
+// Several algorithms side by side.
 mod comparison;
 mod front_page;
 mod layers;
 mod moves;
-mod mutants;
-mod tidy;
 
 // Handlers and the actions of the TLA+ specs name each other. Whether runs keep to the specs is tested in `tla/`.
 mod spec_link;

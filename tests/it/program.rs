@@ -2,13 +2,14 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::{Command, Output},
+    process::Output,
 };
 
 use serde_json::{Value, json};
 use synod_lab::{Usual, raft::Raft};
 use synod_lab_checks::config;
 use synod_simulator::Fault;
+use synod_tests_child::Program;
 
 /// An empty folder of this test's own.
 fn folder(test: &str) -> PathBuf {
@@ -20,9 +21,9 @@ fn folder(test: &str) -> PathBuf {
 
 /// Runs the program with these words in that folder, and wants this exit code.
 fn synod(folder: &Path, line: &str, exit: i32) -> (String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod-wrong"));
+    let mut command = Program::new(env!("CARGO_BIN_EXE_synod-wrong"));
     let Output { status, stdout, stderr } =
-        command.args(line.split_whitespace()).current_dir(folder).output().expect("it starts");
+        command.args(line.split_whitespace()).current_dir(folder).output();
     let [stdout, stderr] = [stdout, stderr].map(|text| String::from_utf8(text).expect("it prints text"));
     assert_eq!(status.code(), Some(exit), "{line}\n{stdout}{stderr}");
     (stdout, stderr)

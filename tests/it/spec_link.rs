@@ -1,66 +1,46 @@
 //! Code and specs name each other: every action of a spec has its handlers, and every handler its actions.
 //!
-//! Which code a spec is about is said by the handlers themselves (`Spec: Raft!HandleAppendEntriesRequest`), and by the registry
-//! which specs there are. So a new algorithm is held to its spec without an edit here, unless it needs a line in
-//! [`WITHOUT_EVENT`].
+//! The handlers say which spec their code follows (`Spec: Raft!HandleAppendEntriesRequest`), the list of algorithms says which specs
+//! there are, and `tla/x/exceptions.toml` has the exceptions. So a new algorithm needs no edit here.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
     path::{Path, PathBuf},
 };
 
+use serde::Deserialize;
 use synod_lab::ALGORITHMS;
 
-/// Actions that no event opens, by their module, and why they need none.
-const WITHOUT_EVENT: &[(&str, &str, &str)] = &[
-    ("Raft", "Restart", "a boot is a step of the harness, which every trace has"),
-    ("Raft", "SendAppendEntries", "each message is in the effects of its step"),
-    ("RaftPreVote", "HandlePreVoteReply", "a HandleVoteReply whose input is the reply to a pre-vote"),
-    ("RaftReads", "AskRead", "each read is the input of its step"),
-    ("RaftDisk", "Sync", "a sync is a step of the harness"),
-    ("RaftRejoin", "Wipe", "the loss of a disk is a step of the harness"),
-    ("RaftEarly", "SendStored", "each message is in the effects of its step"),
-    ("RaftEarly", "SendBareHeartbeat", "each message is in the effects of its step"),
-    ("RaftSnapshots", "SendSnapshot", "each message is in the effects of its step"),
-    ("RaftFollowerReads", "ForwardRead", "each message is in the effects of its step"),
-    ("RaftFollowerReads", "HandleReadIndex", "each message is the input of its step"),
-    ("RaftFollowerReads", "HandleReadIndexReply", "each message is the input of its step"),
-    ("RaftTransfer", "HandleTimeoutNow", "a StartElection whose input is TimeoutNow"),
-    ("RaftLeases", "RefuseForLease", "a vote or pre-vote whose event names the lease"),
-    ("MultiPaxos", "Restart", "a boot is a step of the harness, which every trace has"),
-    ("MultiPaxos", "SendAccept", "each message is in the effects of its step"),
-    ("MultiPaxos", "SendInstall", "each message is in the effects of its step"),
-    ("MultiPaxos", "HandleAccepted", "each message is the input of its step"),
-    ("MultiPaxos", "AskRead", "each read is the input of its step"),
-    ("ThreePhase", "Crash", "a crash is a step of the harness"),
-    ("ThreePhase", "SpreadPreCommit", "a StartPreCommit of one who took over"),
-    ("PaxosCommit", "GoOn", "a part of the Promise, Accept or Forget of a later call"),
-    ("PaxosCommit", "SayOutdated", "it changes nothing"),
-    ("PaxosCommit", "Vouch", "it changes nothing"),
-    ("PaxosCommit", "TakeUp", "a Promise of one who has nothing"),
-    ("PaxosCommit", "TakeUpAndLead", "a StartBallot of one who has nothing"),
-    ("ChainReplication", "SendUpdate", "each message is in the effects of its step"),
-    ("ChainReplication", "SendAck", "each message is in the effects of its step"),
-    ("ChainReplication", "SendJoined", "each message is in the effects of its step"),
-    ("ChainReplication", "LearnHas", "each message is the input of its step"),
-    ("DeltaSet", "Restart", "a boot is a step of the harness, which every trace has"),
-    ("DeltaSet", "SendInterval", "each message is in the effects of its step"),
-    ("DeltaSet", "Probe", "each message is in the effects of its step"),
-    ("DeltaSet", "HandleJoined", "each message is the input of its step"),
-    ("Abd", "Restart", "a boot is a step of the harness, which every trace has"),
-    ("Dynamo", "Restart", "a boot is a step of the harness, which every trace has"),
-    ("Dynamo", "Wipe", "the loss of a disk is a step of the harness"),
-    ("Dynamo", "Send", "each message is in the effects of its step"),
-];
+use crate::{architecture::is_pure, files::root};
 
-/// Specs that are put together from modules, which count as one spec. Their actions `CoreX` and `FullX` are the `X` of the first
-/// module, with what the others add.
-const COMPOSED: &[&str] = &["FullRaft"];
+/// The keys of `tla/x/exceptions.toml` that this test reads.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Exceptions {
+    /// Specs that are put together from modules, which count as one spec. Their actions `CoreX` and `FullX` are the `X` of the first
+    /// module, with what the others add.
+    composed: Vec<String>,
+    /// For each module: the actions that no event stands for, each with the reason.
+    without_event: BTreeMap<String, BTreeMap<String, String>>,
+}
+
+impl Exceptions {
+    fn of_all_folders() -> Exceptions {
+        let mut all = Exceptions::default();
+        for path in in_each_folder_of_specs("exceptions.toml") {
+            let Exceptions { composed, without_event } =
+                toml::from_str(&read(&path)).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+            all.composed.extend(composed);
+            all.without_event.extend(without_event);
+        }
+        all
+    }
+}
 
 #[test]
 fn code_and_specs_name_each_other() {
-    let code = Code::read();
-    let links = code.links();
+    let (code, exceptions) = (Code::read(), Exceptions::of_all_folders());
+    let links = code.links(&exceptions.composed);
     for Link { folder, modules } in &links {
         let spec: String = modules.iter().map(|module| read(&file_of(module))).collect();
         let (actions, functions) = (actions(&spec), code.functions(folder));
@@ -69,14 +49,23 @@ fn code_and_specs_name_each_other() {
 
         let events = code.events(folder, &functions);
         let opened: BTreeSet<_> = events.values().cloned().collect();
-        let without = WITHOUT_EVENT.iter().filter(|(module, ..)| modules.contains(*module));
-        let without: BTreeSet<_> = without.map(|(_, action, _)| (*action).to_owned()).collect();
-        assert!(opened.is_disjoint(&without), "{folder}: an action of WITHOUT_EVENT has an event");
+        let without = modules.iter().filter_map(|module| exceptions.without_event.get(module));
+        let without: BTreeSet<_> = without.flat_map(BTreeMap::keys).cloned().collect();
+        assert!(
+            opened.is_disjoint(&without),
+            "{folder}: an action of `without_event` in exceptions.toml has an event"
+        );
         let all = opened.union(&without).cloned().collect();
-        assert_eq!(actions, all, "left: the specs {modules:?}, right: events of {folder}, and WITHOUT_EVENT");
+        assert_eq!(
+            actions, all,
+            "left: the specs {modules:?}, right: the events of {folder}, and `without_event` in exceptions.toml beside the specs"
+        );
         who_notes_an_event_names_its_action(folder, &events, &functions);
     }
     let linked: BTreeSet<&str> = links.iter().flat_map(|link| &link.modules).map(String::as_str).collect();
+    for module in exceptions.without_event.keys() {
+        assert!(linked.contains(module.as_str()), "exceptions.toml names {module}, and no handler does");
+    }
     for spec in ALGORITHMS.iter().filter_map(|entry| entry.spec) {
         let module = spec.name.rsplit('/').next().unwrap_or_default();
         assert!(linked.contains(module), "no handler says `Spec: {module}!…`");
@@ -116,13 +105,15 @@ struct Function {
     notes: Vec<String>,
 }
 
-/// The source of every crate, by path: `raft/src/log`, without its ending.
+/// The source of the algorithms, by path: `raft/src/log`, without its ending. Lab crates and courses are no part of it.
 struct Code(BTreeMap<String, String>);
 
 impl Code {
     fn read() -> Code {
         let crates = fs::read_dir(root()).expect("the repository can be read");
-        let folders = crates.map(|folder| folder.expect("it can be listed").path().join("src"));
+        let crates = crates.map(|folder| folder.expect("it can be listed"));
+        let folders =
+            crates.filter(|it| is_pure(&it.file_name().to_string_lossy())).map(|it| it.path().join("src"));
         let files = folders.filter(|folder| folder.is_dir()).flat_map(|folder| sources(&folder));
         let name = |path: &Path| {
             let path = path.strip_prefix(root()).expect("it lies below").with_extension("");
@@ -135,8 +126,8 @@ impl Code {
         )
     }
 
-    fn links(&self) -> Vec<Link> {
-        let composed: Vec<_> = COMPOSED.iter().map(|spec| with_extended(spec)).collect();
+    fn links(&self, composed: &[String]) -> Vec<Link> {
+        let composed: Vec<_> = composed.iter().map(|spec| with_extended(spec)).collect();
         let mut folders = BTreeMap::<BTreeSet<String>, String>::new();
         for (path, text) in &self.0 {
             for (module, action) in text.lines().flat_map(named) {
@@ -226,9 +217,14 @@ fn with_extended(module: &str) -> BTreeSet<String> {
 
 /// `tla/raft/Raft.tla`, of `Raft`.
 fn file_of(module: &str) -> PathBuf {
+    let file = in_each_folder_of_specs(&format!("{module}.tla")).pop();
+    file.unwrap_or_else(|| panic!("there is no spec {module}"))
+}
+
+/// The files of this name in the folders of `tla/`.
+fn in_each_folder_of_specs(name: &str) -> Vec<PathBuf> {
     let folders = fs::read_dir(root().join("tla")).expect("the specs are there");
-    let mut files = folders.map(|it| it.expect("it can be listed").path().join(format!("{module}.tla")));
-    files.find(|file| file.is_file()).unwrap_or_else(|| panic!("there is no spec {module}"))
+    folders.map(|it| it.expect("it can be listed").path().join(name)).filter(|file| file.is_file()).collect()
 }
 
 /// The definitions that `Next`, `ElectionNext` and so on are made of, as far as they say what becomes of variables:
@@ -300,8 +296,4 @@ fn word(text: &str) -> String {
 
 fn read(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-}
-
-fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository")
 }

@@ -1,37 +1,33 @@
-//! The repository's own rules, as tests.
+//! The repository's rules for its manifests and source files, as tests.
 //!
 //! A rule looks at one file at a time and says what is wrong with it. Each is tried on a bad file too:
 //! a rule that cannot complain would hold for any repository.
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Command,
 };
 
-use crate::architecture::is_pure;
+use crate::{
+    architecture::is_pure,
+    files::{File, fails, files, holds, passes, root},
+};
 
 const MOST_LINES: usize = 600;
-
-struct File {
-    /// From the root of the repository, with forward slashes.
-    path: String,
-    text: String,
-}
-
-type Rule = fn(&File) -> Option<String>;
 
 #[test]
 fn every_crate_is_the_package_of_its_folder() {
     holds(is_the_package_of_its_folder);
     fails(is_the_package_of_its_folder, "raft/Cargo.toml", "[package]\nname = \"raft\"\n");
     fails(is_the_package_of_its_folder, "paxos/Cargo.toml", "[package]\nname = \"synod-raft\"\n");
+    fails(is_the_package_of_its_folder, "raft/lab/Cargo.toml", "[package]\nname = \"synod-lab-raft\"\n");
     passes(is_the_package_of_its_folder, "synod/Cargo.toml", "[package]\nname = \"synod\"\n");
 }
 
 fn is_the_package_of_its_folder(file: &File) -> Option<String> {
     let folder = folder_of_manifest(file)?;
     // The crate that users name has the short name.
-    let package = if folder == "synod" { folder.to_owned() } else { format!("synod-{folder}") };
+    let package =
+        if folder == "synod" { folder.to_owned() } else { format!("synod-{}", folder.replace('/', "-")) };
     let line = format!("name = \"{package}\"");
     let named = file.text.lines().any(|candidate| candidate == line);
     (!named).then(|| format!("the package of this folder is {package}"))
@@ -45,9 +41,7 @@ fn every_crate_takes_the_lints_of_the_workspace() {
 
 fn takes_the_lints_of_the_workspace(file: &File) -> Option<String> {
     folder_of_manifest(file)?;
-    // A crate with a lock file of its own is a workspace of its own, and has nothing to inherit from.
-    let inherits =
-        file.text.contains("\n[lints]\nworkspace = true\n") || file.text.contains("\n[workspace]\n");
+    let inherits = file.text.contains("\n[lints]\nworkspace = true\n");
     (!inherits).then(|| "has no `[lints] workspace = true`".into())
 }
 
@@ -79,36 +73,6 @@ fn is_fit_to_be_published(file: &File) -> Option<String> {
     Some(format!("its folder has no link to {missing}, which is to be in the package"))
 }
 
-/// Several packages here have programs. `cargo install --git` takes one only by its name.
-#[test]
-fn what_is_to_be_installed_is_the_package_with_the_program() {
-    holds(installs_the_program);
-    passes(installs_the_program, "README.md", "`cargo install --locked --git URL synod-cli`");
-    fails(installs_the_program, "README.md", "`cargo install --locked --git URL`");
-    fails(installs_the_program, "README.md", "`cargo install --locked --git URL synod-tests`");
-    // A paragraph may wrap within the command.
-    passes(installs_the_program, "README.md", "`cargo install --locked --git URL\nsynod-cli`");
-    fails(installs_the_program, "README.md", "`cargo install --locked --git\nURL synod-tests`");
-    let readme = fs::read_to_string(root().join("README.md")).expect("there is one");
-    assert!(in_one_line(&readme).contains(INSTALL), "it says how to install the program");
-}
-
-const INSTALL: &str = "cargo install --locked --git URL";
-
-fn installs_the_program(file: &File) -> Option<String> {
-    let text = in_one_line(&file.text);
-    let (_, rest) = text.split_once(INSTALL).filter(|_| file.path.ends_with(".md"))?;
-    let package = rest.split('`').next()?.split(' ').find(|word| !word.is_empty()).unwrap_or_default();
-    let folder = package.strip_prefix("synod-").unwrap_or(package);
-    let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).unwrap_or_default();
-    let has_it = manifest.contains("\n[[bin]]\nname = \"synod\"\n") && !package.is_empty();
-    (!has_it).then(|| format!("installs {package:?}, which has no program `synod`"))
-}
-
-fn in_one_line(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
-
 #[test]
 fn packages_hold_the_files_that_they_include() {
     holds(includes_only_its_own);
@@ -125,14 +89,18 @@ fn includes_only_its_own(file: &File) -> Option<String> {
     Some(format!("includes {outside}, which is in no package"))
 }
 
+/// The README of a top-level folder also covers the crates within that folder.
 #[test]
-fn every_crate_has_a_readme() {
+fn every_top_level_crate_has_a_readme() {
     let files = files();
     let has_readme = |folder: &str| {
         let readme = files.iter().find(|file| file.path == format!("{folder}/README.md"));
         readme.is_some_and(|readme| readme.text.starts_with("# "))
     };
-    let without = files.iter().filter_map(folder_of_manifest).filter(|folder| !has_readme(folder));
+    let without = files
+        .iter()
+        .filter_map(folder_of_manifest)
+        .filter(|folder| !folder.contains('/') && !has_readme(folder));
     let without = without.collect::<Vec<_>>();
     assert!(without.is_empty(), "a README.md of one page, with a title, is missing in {without:?}");
 }
@@ -151,6 +119,8 @@ fn pure_crates_are_without_std() {
         "//! Not std::vec.\n#[cfg(test)]\nmod tests {\n    use std::vec;\n}\n",
     );
     passes(is_without_std, "protocol/src/a.rs", "//! A.\nmacro_rules! a { () => { ::std::fs::a() } }\n");
+    fails(is_without_std, "quorum/hashing/src/ring.rs", "//! The ring.\nuse std::vec::Vec;\n");
+    passes(is_without_std, "raft/lab/src/lib.rs", "//! Has std.\nuse std::vec::Vec;\n");
     passes(is_without_std, "simulator/src/lib.rs", "//! Has std.\nuse std::vec::Vec;\n");
 }
 
@@ -232,6 +202,9 @@ fn begins_with_its_doc(file: &File) -> Option<String> {
     (file.is_rust() && !says_something).then(|| "begins with a `//!` doc that says what it is".into())
 }
 
+/// The first file does the waiting for all tests. The second quotes what its rules forbid.
+const MAY_WAIT: [&str; 2] = ["tests/child/src/lib.rs", "tests/it/tidy.rs"];
+
 #[test]
 fn no_test_is_ignored_or_sleeps() {
     holds(tests_run_and_do_not_sleep);
@@ -248,10 +221,48 @@ fn tests_run_and_do_not_sleep(file: &File) -> Option<String> {
         return None;
     }
     let is_test = file.path.split('/').any(|part| part == "tests");
-    // Tests of this very rule quote what it forbids.
-    let sleeps: &[&str] =
-        if is_test && file.path != "tests/it/tidy.rs" { &["thread::sleep", "time::sleep"] } else { &[] };
+    let sleeps: &[&str] = if is_test && !MAY_WAIT.contains(&file.path.as_str()) {
+        &["thread::sleep", "time::sleep"]
+    } else {
+        &[]
+    };
     names_any_of(&file.text, &[&[concat!("#[", "ignore")], sleeps].concat())
+}
+
+#[test]
+fn no_test_waits_for_a_child_without_a_limit() {
+    holds(starts_children_with_a_limit);
+    let start = "    let output = Command::new(\"sh\").output();\n";
+    for path in [
+        "cli/tests/it/run.rs",
+        "tests/it/program.rs",
+        "lab/checks/src/runs.rs",
+        "cli/verbs/src/play/tests.rs",
+    ] {
+        fails(starts_children_with_a_limit, path, start);
+    }
+    fails(
+        starts_children_with_a_limit,
+        "tla/src/tlc.rs",
+        &format!("#[cfg(test)]\nmod tests {{\n{start}}}\n"),
+    );
+    passes(starts_children_with_a_limit, "tla/src/tlc.rs", &format!("{start}#[cfg(test)]\nmod tests {{}}\n"));
+    passes(starts_children_with_a_limit, "cli/tests/it/run.rs", "Program::new(\"sh\").output();\n");
+}
+
+/// `std::process::Command` waits without a limit, and hands the caller's stdin and environment to the child. `Program` does neither.
+fn starts_children_with_a_limit(file: &File) -> Option<String> {
+    if !file.is_rust() || MAY_WAIT.contains(&file.path.as_str()) {
+        return None;
+    }
+    let is_test =
+        file.path.starts_with("lab/checks/") || file.path.split(['/', '.']).any(|part| part == "tests");
+    let (before, tests) =
+        if is_test { ("", &*file.text) } else { file.text.split_once("#[cfg(test)]\nmod tests")? };
+    // Empty lines replace the code before the tests, so that the complaint has the right line number.
+    let lines_before = if is_test { 0 } else { before.lines().count() + 1 };
+    let found = names_any_of(&("\n".repeat(lines_before) + tests), &["Command::new("])?;
+    Some(format!("{found}: a test starts a process with `synod_tests_child::Program`"))
 }
 
 #[test]
@@ -285,75 +296,21 @@ fn names_no_machine(file: &File) -> Option<String> {
     Some(format!("line {line} names a path below {home}, of one machine"))
 }
 
-#[test]
-fn snippets_that_name_their_file_stand_in_it() {
-    holds(quotes_what_stands_there);
-    let quote = |lines: &str| format!("So:\n\n```toml\n# raft/Cargo.toml\n{lines}\n```\n");
-    fails(quotes_what_stands_there, "docs/a.md", &quote("name = \"synod-raftt\""));
-    fails(quotes_what_stands_there, "docs/a.md", &quote("[lints]\n…\n[package]"));
-    fails(quotes_what_stands_there, "docs/a.md", "\n```rust\n// raft/src/nowhere.rs\nfn a() {}\n```\n");
-    passes(quotes_what_stands_there, "docs/a.md", &quote("[package]\n…\n[lints]"));
-    passes(quotes_what_stands_there, "docs/a.md", "\n```rust\n// A comment.\nfn a() {}\n```\n");
-}
-
-/// A snippet whose first line is a comment with a path has lines of that file, in their order; `…` is what it leaves out.
-fn quotes_what_stands_there(file: &File) -> Option<String> {
-    if !file.path.ends_with(".md") {
-        return None;
-    }
-    file.text.split("\n```").skip(1).step_by(2).find_map(|snippet| {
-        let mut lines = snippet.lines().skip(1).filter(|line| !["", "…"].contains(&line.trim()));
-        let first = lines.next()?;
-        let path = first.strip_prefix("// ").or(first.strip_prefix("# "))?;
-        if path.contains(' ') || !path.contains('.') {
-            return None;
-        }
-        let text = fs::read_to_string(root().join(path)).unwrap_or_default();
-        let mut there = text.lines();
-        let wrong = lines.find(|line| !there.any(|it| it == *line))?;
-        Some(format!("quotes {path}, and this does not stand there, or not in this order: {wrong}"))
-    })
-}
-
-// How rules are asked.
-
-fn holds(rule: Rule) {
-    let complaints =
-        files().iter().filter_map(|file| Some(format!("{}: {}", file.path, rule(file)?))).collect::<Vec<_>>();
-    assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
-}
-
-fn fails(rule: Rule, path: &str, text: &str) {
-    let file = File { path: path.into(), text: text.into() };
-    assert!(rule(&file).is_some(), "the rule let this pass as {path}:\n{text}");
-}
-
-fn passes(rule: Rule, path: &str, text: &str) {
-    let file = File { path: path.into(), text: text.into() };
-    assert_eq!(rule(&file), None, "the rule finds fault with this as {path}:\n{text}");
-}
-
-// What rules look at.
-
-impl File {
-    fn is_rust(&self) -> bool {
-        self.path.ends_with(".rs")
-    }
-}
-
-/// The crate's folder, if this is the manifest of one (and not of a mere workspace, as in `bench`).
+/// The crate's folder, if this is the manifest of a crate of the workspace.
 fn folder_of_manifest(file: &File) -> Option<&str> {
-    if !file.text.starts_with("[package]") && file.text.contains("\n[workspace]\n") {
-        return None;
-    }
-    file.path.strip_suffix("/Cargo.toml").filter(|folder| !folder.contains('/'))
+    file.path.strip_suffix("/Cargo.toml").filter(|folder| is_in_the_workspace(folder))
+}
+
+fn is_in_the_workspace(folder: &str) -> bool {
+    let has_its_own = ["bench", "tests/fuzz"].iter().any(|other| Path::new(folder).starts_with(other));
+    !has_its_own && root().join(folder).join("Cargo.toml").is_file()
 }
 
 /// The source of a pure crate: its path below `src`, and its text without the tests at its end.
 fn pure_source(file: &File) -> Option<(&str, &str)> {
     let (folder, path) = file.path.split_once("/src/")?;
     let before_tests = file.text.split("\n#[cfg(test)]\nmod tests {\n").next()?;
-    (file.is_rust() && !folder.contains('/') && is_pure(folder)).then_some((path, before_tests))
+    (file.is_rust() && is_in_the_workspace(folder) && is_pure(folder)).then_some((path, before_tests))
 }
 
 /// Names in code, that is outside comments.
@@ -363,68 +320,4 @@ fn names_any_of(text: &str, names: &[&str]) -> Option<String> {
         let name = names.iter().find(|name| line.contains(**name))?;
         Some(format!("line {number} names `{name}`"))
     })
-}
-
-/// All text files that are, or are about to be, part of the repository; a source archive has no history,
-/// and there it is all that lies around.
-fn files() -> Vec<File> {
-    let paths = known_to_git(root()).unwrap_or_else(|| lying_around(root()));
-    let mut files = Vec::new();
-    for path in paths {
-        // A file may be deleted and not committed yet, and pictures are no text.
-        if let Ok(text) = fs::read_to_string(root().join(&path)) {
-            files.push(File { path, text });
-        }
-    }
-    assert!(files.iter().any(|file| file.path == "tests/it/tidy.rs"), "found itself not among its files");
-    files
-}
-
-fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository")
-}
-
-fn known_to_git(root: &Path) -> Option<Vec<String>> {
-    if !root.join(".git").exists() {
-        return None;
-    }
-    let git = Command::new("git")
-        .args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
-        .current_dir(root)
-        .output()
-        .ok()
-        .filter(|output| output.status.success())?;
-    let paths = String::from_utf8(git.stdout).ok()?;
-    Some(paths.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect())
-}
-
-fn lying_around(root: &Path) -> Vec<String> {
-    const NOT_OURS: &[&str] = &["target", "synod-out", ".git"];
-    let mut folders = vec![PathBuf::new()];
-    let mut paths = Vec::new();
-    while let Some(folder) = folders.pop() {
-        let entries = fs::read_dir(root.join(&folder)).expect("a folder of the repository can be read");
-        for entry in entries.filter_map(Result::ok) {
-            let path = folder.join(entry.file_name());
-            match entry.file_type() {
-                Ok(_) if NOT_OURS.iter().any(|name| entry.file_name() == *name) => {}
-                Ok(kind) if kind.is_dir() => folders.push(path),
-                // The licences of a crate are links to those of the repository.
-                Ok(kind) if kind.is_file() || kind.is_symlink() => {
-                    paths.push(path.to_string_lossy().replace('\\', "/"))
-                }
-                _ => {}
-            }
-        }
-    }
-    paths.sort();
-    paths
-}
-
-#[test]
-fn a_source_archive_is_looked_at_as_the_repository_is() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository");
-    let around = lying_around(root);
-    let missed = files().into_iter().map(|file| file.path).find(|path| !around.contains(path));
-    assert_eq!(missed, None);
 }

@@ -1,14 +1,14 @@
-//! `synod check`: what it prints, refuses and serves. (Exact numbers of states are pinned in the crate `tests`.)
+//! `synod check`: what it prints, refuses and serves. (Exact numbers of states are pinned in the lab crates.)
 use std::{
     io::{Read, Write},
     net::{TcpListener, TcpStream},
-    process::{Command, Stdio},
     thread::yield_now,
+    time::{Duration, Instant},
 };
 
 use serde_json::Value;
 
-use crate::{folder, stderr, stdout, synod};
+use crate::{folder, program, stderr, stdout, synod};
 
 #[test]
 fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
@@ -119,26 +119,28 @@ fn nonsense_is_refused() {
 
 #[test]
 fn the_explorer_shows_what_may_happen_first() {
+    const PATIENCE: Duration = Duration::from_secs(120);
     // A port that was free a moment ago.
     let free =
         TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).expect("a port is free");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    command.args(["check", "raft", "--scope", "boot", "--explore", &free.to_string()]);
-    let mut server = command.stderr(Stdio::null()).spawn().expect("synod starts");
+    let mut server =
+        program(&folder("explorer"), &format!("check raft --scope boot --explore {free}")).start();
     // Before it serves, it tries whether it can listen there. Whoever connects just then is sent away.
     let ask = || -> std::io::Result<String> {
         let mut connection = TcpStream::connect(free)?;
+        connection.set_read_timeout(Some(PATIENCE))?;
         connection.write_all(b"GET /.states/0 HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n")?;
         let mut answer = String::new();
         connection.read_to_string(&mut answer).map(|_| answer)
     };
+    let began = Instant::now();
     let answer = loop {
         match ask() {
             Ok(answer) if !answer.is_empty() => break answer,
-            _ => assert!(matches!(server.try_wait(), Ok(None)), "it serves until it is stopped"),
+            _ => assert!(!server.has_ended(), "the server has ended: {:?}", server.output()),
         }
+        assert!(began.elapsed() < PATIENCE, "the server does not answer");
         yield_now();
     };
-    server.kill().and_then(|()| server.wait()).expect("it can be stopped");
     assert!(answer.starts_with("HTTP/1.1 200") && answer.contains("n1: Election fires"), "{answer:.300}");
 }

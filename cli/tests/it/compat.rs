@@ -20,7 +20,7 @@ fn files(test: &str) -> PathBuf {
 }
 
 /// What the command prints, if it exits so.
-fn said(here: &PathBuf, line: &str, exit: i32) -> String {
+fn said(here: &Path, line: &str, exit: i32) -> String {
     let output = synod(here, line);
     assert_eq!(output.status.code(), Some(exit), "{line}\n{}{}", stdout(&output), stderr(&output));
     stdout(&output)

@@ -1,13 +1,9 @@
 //! Recorded histories, judged from outside.
-use std::{
-    fs,
-    io::Write,
-    process::{Command, Stdio},
-};
+use std::{fs, io::Write};
 
 use serde_json::Value;
 
-use crate::{folder, stderr, stdout, synod};
+use crate::{folder, program, stderr, stdout, synod};
 
 const GOOD: &str = r#"{"client":1,"call":0,"return":10,"op":{"f":"write","value":3},"output":null}
 {"client":2,"call":5,"return":20,"op":{"f":"read"},"output":3}
@@ -40,15 +36,10 @@ fn each_file_gets_its_line() {
 
 #[test]
 fn standard_input_is_a_file() {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    let mut child = command
-        .args(["lin", "-"])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("synod starts");
-    child.stdin.take().expect("a pipe").write_all(BAD.as_bytes()).expect("it reads");
-    let output = child.wait_with_output().expect("it ends");
+    let (reader, mut writer) = std::io::pipe().expect("a pipe");
+    writer.write_all(BAD.as_bytes()).expect("the pipe has room for two lines");
+    drop(writer);
+    let output = program(&folder("lin-stdin"), "lin -").stdin(reader).output();
     assert_eq!(output.status.code(), Some(1));
     assert!(stdout(&output).starts_with("-: 2 operations on register: ✗"), "{}", stdout(&output));
 }

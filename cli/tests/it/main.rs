@@ -15,6 +15,8 @@ mod transactions;
 mod check;
 #[cfg(feature = "spec")]
 mod conform;
+#[cfg(feature = "spec")]
+mod conform_all;
 mod films;
 #[cfg(feature = "spec")]
 mod spec;
@@ -33,10 +35,11 @@ mod nodes;
 
 use std::{
     fs,
-    io::{BufRead, BufReader, Read},
-    path::PathBuf,
-    process::{Command, Output, Stdio},
+    path::{Path, PathBuf},
+    process::Output,
 };
+
+use synod_tests_child::Program;
 
 /// An empty folder of this test's own.
 fn folder(test: &str) -> PathBuf {
@@ -46,27 +49,24 @@ fn folder(test: &str) -> PathBuf {
     path
 }
 
-/// Runs `synod` with these words, in that folder.
-fn synod(folder: &PathBuf, line: &str) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    command.args(line.split_whitespace()).current_dir(folder).env_remove("NO_COLOR");
-    command.output().expect("synod starts")
+/// `synod` with these words, in that folder.
+fn program(folder: &Path, line: &str) -> Program {
+    let mut program = Program::new(env!("CARGO_BIN_EXE_synod"));
+    program.args(line.split_whitespace()).current_dir(folder);
+    program
 }
 
-/// Runs it until it says this, and ends it as `timeout` does: by two signals, one right after the other.
-fn interrupted(folder: &PathBuf, line: &str, said: &str) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    command.args(line.split_whitespace()).current_dir(folder);
-    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("synod starts");
-    let mut chatter = BufReader::new(child.stderr.take().expect("a pipe"));
-    let mut text = String::new();
-    while !text.contains(said) {
-        assert!(chatter.read_line(&mut text).expect("text") > 0, "{said:?} is not in\n{text}");
-    }
-    let signals = format!("kill -TERM {0}; kill -INT {0}", child.id());
-    Command::new("sh").args(["-c", &signals]).status().expect("there is a shell");
-    chatter.read_to_string(&mut text).expect("text");
-    Output { stderr: text.into_bytes(), ..child.wait_with_output().expect("it ends") }
+/// Runs `synod` with these words, in that folder.
+fn synod(folder: &Path, line: &str) -> Output {
+    program(folder, line).output()
+}
+
+/// Runs `synod` until it says this, and ends it as `timeout` does: by two signals, one right after the other.
+fn interrupted(folder: &Path, line: &str, said: &str) -> Output {
+    let mut child = program(folder, line).start();
+    assert!(child.says(said), "{said:?} is not in\n{}", child.log());
+    child.signal(&["TERM", "INT"]);
+    child.output()
 }
 
 fn stdout(output: &Output) -> String {

@@ -1,5 +1,7 @@
 //! `synod completions` and `synod man`.
-use std::{fs, process::Command};
+use std::fs;
+
+use synod_tests_child::Program;
 
 use crate::{folder, stderr, stdout, synod};
 
@@ -30,8 +32,7 @@ fn bash_completes_with_it() {
             "source ./script; COMP_WORDS=({words}); COMP_CWORD={last}; \
              _synod synod \"${{COMP_WORDS[{last}]}}\" \"\"; echo \"${{COMPREPLY[@]}}\""
         );
-        let output = Command::new("bash").args(["--norc", "-c", &ask]).current_dir(&here).output();
-        let output = output.expect("there is a bash");
+        let output = Program::new("bash").args(["--norc", "-c", &ask]).current_dir(&here).output();
         assert_eq!(stderr(&output), "");
         stdout(&output).trim().to_owned()
     };

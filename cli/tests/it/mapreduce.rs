@@ -1,9 +1,9 @@
 //! `synod mapreduce`: jobs on files, with workers that are processes of `synod` itself.
-use std::{fs, process::Command};
+use std::fs;
 
 use serde_json::Value;
 
-use crate::{folder, stderr, stdout, synod};
+use crate::{folder, program, stderr, stdout, synod};
 
 #[test]
 fn words_are_counted_though_workers_are_killed() {
@@ -70,12 +70,8 @@ fn a_job_runs_as_it_was_typed_for_hadoop() {
                -partitioner org.apache.hadoop.mapred.lib.KeyFieldBasedPartitioner -files join.sh -mapper cat -reducer join.sh";
     // Words are divided at blanks here, and the options of the comparator have one.
     let words = job.split_whitespace().map(|word| word.replace("1_-k", "1 -k"));
-    let output = Command::new(env!("CARGO_BIN_EXE_synod"))
-        .args(words)
-        .args(["-input", "in/2024-*,in/users", "-output", "out"])
-        .current_dir(&here)
-        .output()
-        .expect("it runs");
+    let output =
+        program(&here, "").args(words).args(["-input", "in/2024-*,in/users", "-output", "out"]).output();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let joined = fs::read_to_string(here.join("out/part-00000")).expect("it is there");
     assert_eq!(joined, "u1 Paris cap 5\nu1 Paris pen 5\nu2 Rome ink 5\n");

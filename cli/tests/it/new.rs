@@ -1,6 +1,8 @@
 //! `synod new`: what it writes, and what it refuses. The tests of the crate `synod` run the project itself.
 use std::{fs, path::Path};
 
+use synod_tests_child::Program;
+
 use crate::{folder, stderr, stdout, synod};
 
 const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -25,9 +27,9 @@ fn a_project_is_written_under_its_own_name() {
     );
     assert!(read("src/main.rs").contains("Entry::of::<my_register::Register>"), "{}", read("src/main.rs"));
     // Cargo understands it.
-    let mut cargo = std::process::Command::new(env!("CARGO"));
+    let mut cargo = Program::new(env!("CARGO"));
     let read_manifest = cargo.args(["metadata", "--no-deps", "--offline", "--format-version=1"]);
-    let metadata = read_manifest.current_dir(here.join("my-register")).output().expect("cargo starts");
+    let metadata = read_manifest.current_dir(here.join("my-register")).output();
     let text = stdout(&metadata);
     assert!(metadata.status.success() && text.contains("\"name\":\"my-register\""), "{}", stderr(&metadata));
     let library = Path::new(CHECKOUT).join("synod").canonicalize().expect("it is there");

@@ -1,15 +1,15 @@
 //! Raft in real processes, from outside.
 use std::{
     fs,
-    io::{BufRead, BufReader, Lines, Read, Write},
+    io::{BufReader, Read, Write},
     net::{TcpListener, TcpStream},
     path::{Path, PathBuf},
-    process::{Child, ChildStderr, Command, Stdio},
 };
 
 use synod_lab::raft::FullNode;
 use synod_protocol::{Durable, Effect, Effects, Node, Nodes, Observer, Place, What, contract::Checker};
 use synod_telemetry::trace_file::Reader;
+use synod_tests_child::{Child, Program};
 
 use crate::{folder, stderr, stdout, synod};
 
@@ -26,8 +26,8 @@ struct Cluster {
     algorithm: &'static str,
 }
 
-/// A node, with the part of its log that was read. It is killed when it is dropped.
-struct Running(Child, Lines<BufReader<ChildStderr>>, String);
+/// A node, which is killed when this is dropped.
+struct Running(Child);
 
 impl Cluster {
     fn new(test: &str, nodes: u16) -> Cluster {
@@ -45,16 +45,8 @@ impl Cluster {
 
     /// Starts a node after this command of a shell, and returns when it listens.
     fn start_after(&self, before: &str, options: &str) -> Running {
-        let mut shell = Command::new("sh");
-        shell.args([
-            "-c",
-            &format!("{before}; exec \"$0\" node {} {options}", self.algorithm),
-            env!("CARGO_BIN_EXE_synod"),
-        ]);
-        let mut child =
-            shell.current_dir(&self.folder).stderr(Stdio::piped()).spawn().expect("there is a shell");
-        let log = BufReader::new(child.stderr.take().expect("a pipe")).lines();
-        let mut node = Running(child, log, String::new());
+        let mut shell = Program::shell(&format!("{before}; exec \"$0\" node {} {options}", self.algorithm));
+        let mut node = Running(shell.arg(env!("CARGO_BIN_EXE_synod")).current_dir(&self.folder).start());
         node.says("listens on");
         node
     }
@@ -77,23 +69,13 @@ impl Cluster {
 
 impl Running {
     fn says(&mut self, words: &str) {
-        let log = &mut self.2;
-        while !log.contains(words) {
-            *log += &self.1.next().unwrap_or_else(|| panic!("{words:?} is not in\n{log}")).expect("text");
-        }
+        assert!(self.0.says(words), "{words:?} is not in\n{}", self.0.log());
     }
 
     fn shut_down(mut self) {
-        Command::new("sh").args(["-c", &format!("kill {}", self.0.id())]).status().expect("there is a shell");
+        self.0.signal(&["TERM"]);
         self.says("has shut down");
-        assert!(self.0.wait().expect("it ends").success());
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        assert!(self.0.output().status.success());
     }
 }
 
@@ -167,7 +149,7 @@ fn a_full_disk_ends_the_node_and_loses_nothing() {
     let acknowledged: Vec<u32> = (0..10).take_while(is_put).collect();
     assert!((1..10).contains(&acknowledged.len()), "{acknowledged:?}");
     node.says("make room and start the node again");
-    assert_eq!(node.0.wait().expect("it ends").code(), Some(10));
+    assert_eq!(node.0.output().status.code(), Some(10));
     let _node = cluster.start("--id 1");
     assert!(acknowledged.iter().all(|key| cluster.prints(&format!("kv get {key}")).trim() == value));
 }

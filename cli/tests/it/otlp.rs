@@ -4,14 +4,13 @@ use std::{
     fs,
     io::{BufRead, BufReader, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
-    process::Command,
     sync::mpsc::{Receiver, channel},
     thread,
 };
 
 use serde_json::Value;
 
-use crate::{SHORT, folder, stderr, stdout, synod};
+use crate::{SHORT, folder, program, stderr, stdout, synod};
 
 /// A collector that is not ready for the first request, and rejects three spans of the second as too old.
 fn collector() -> (SocketAddr, Receiver<(String, Vec<u8>)>) {
@@ -97,11 +96,10 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     let (address, told) = collector();
     let here = folder("otlp-environment");
     let runs = [(); 2].map(|()| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        command.args(SHORT.split(' ')).args(["--files", "none", "--json", "--otlp"]).current_dir(&here);
+        let mut command = program(&here, &format!("{SHORT} --files none --json --otlp"));
         command.env("OTEL_EXPORTER_OTLP_ENDPOINT", format!("http://{address}"));
         command.env("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf");
-        let output = command.output().expect("synod starts");
+        let output = command.output();
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
         let document: Value = serde_json::from_slice(&output.stdout).expect("one document");
         assert!(told.try_iter().all(|(line, _)| line == "POST /v1/traces HTTP/1.1"));
@@ -112,20 +110,15 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     assert_eq!(((first + 3, 0), rejected), (second, 3));
     assert_ne!(runs[0]["run"], runs[1]["run"]);
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    command.args(SHORT.split(' ')).arg("--otlp").current_dir(&here);
+    let mut command = program(&here, &format!("{SHORT} --otlp"));
     command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").env("OTEL_EXPORTER_OTLP_HEADERS", "key");
-    let output = command.output().expect("synod starts");
+    let output = command.output();
     assert_eq!(output.status.code(), Some(2), "{}", stderr(&output));
     let said = "error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value";
     assert!(stderr(&output).contains(said), "{}", stderr(&output));
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    command
-        .args(SHORT.split(' '))
-        .args(["--files", "none", "--otlp"])
-        .arg(format!("http://{address}/v1/traces"));
-    let output = command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").output().expect("synod starts");
+    let mut command = program(&here, &format!("{SHORT} --files none --otlp http://{address}/v1/traces"));
+    let output = command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").output();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let said =
         "warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: \"soon\" is no number of milliseconds";

@@ -1,5 +1,5 @@
 //! What a run prints and writes.
-use std::{fs, mem::discriminant, path::PathBuf};
+use std::{fs, mem::discriminant, path::Path};
 
 use serde_json::Value;
 use synod_film::Film;
@@ -259,7 +259,7 @@ fn after_a_gap_everybody_stands_as_in_the_whole_trace(stretches: &str, whole: &s
 }
 
 /// A trace that lacks steps gives the same order of two steps as the whole trace, or says that it cannot know the order.
-fn steps_are_ordered_if_none_is_missing_that_matters(here: &PathBuf, stretches: &[u8], whole: &[u8]) {
+fn steps_are_ordered_if_none_is_missing_that_matters(here: &Path, stretches: &[u8], whole: &[u8]) {
     let read = |trace| Causality::read(Reader::new(trace).expect("a header")).expect("steps");
     let (part, all) = (read(stretches), read(whole));
     let numbers: Vec<usize> = part.events().iter().map(|event| event.number).collect();

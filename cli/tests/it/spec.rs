@@ -58,7 +58,7 @@ fn a_module_is_checked_with_its_cfg() {
             "Bit.small.cfg:1: the built-in engine",
         ),
     ] {
-        let output = synod(&OWN.into(), line);
+        let output = synod(Path::new(OWN), line);
         let text = stdout(&output) + &stderr(&output);
         assert!(output.status.code() == Some(code) && text.contains(said), "{line}: {text}");
     }

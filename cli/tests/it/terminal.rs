@@ -2,11 +2,10 @@
 use std::{
     fs::{self, File},
     io,
-    path::PathBuf,
-    process::{Command, Stdio},
+    path::{Path, PathBuf},
 };
 
-use crate::{SHORT, folder, interrupted, stderr, stdout, synod};
+use crate::{SHORT, folder, interrupted, program, stderr, stdout, synod};
 
 /// A folder with the files of a run.
 fn with_a_run(test: &str) -> PathBuf {
@@ -16,7 +15,7 @@ fn with_a_run(test: &str) -> PathBuf {
     here
 }
 
-fn refuses(here: &PathBuf, line: &str, said: &str) {
+fn refuses(here: &Path, line: &str, said: &str) {
     let output = synod(here, line);
     let error = stderr(&output);
     assert_eq!(output.status.code(), Some(2), "{line}\n{}{error}", stdout(&output));
@@ -171,17 +170,13 @@ fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
     let here = folder("full");
     let full = || File::options().write(true).open("/dev/full").expect("there is one");
     for line in ["", SHORT, "sweep raft --seeds 1", "check raft --scopes"] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        command.args(line.split_whitespace()).current_dir(&here).stdout(full()).stderr(Stdio::piped());
-        let output = command.output().expect("synod starts");
+        let output = program(&here, line).stdout(full()).output();
         assert_eq!(output.status.code(), Some(10), "{line}: {}", stderr(&output));
         let last = stderr(&output).lines().last().map(str::to_owned).unwrap_or_default();
         assert!(last.starts_with("error: what was found cannot be printed: stdout: "), "{line}: {last}");
     }
     for line in ["--help", "help run", "run --help", "--version", "completions bash", "man"] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        command.args(line.split_whitespace()).current_dir(&here).stdout(full()).stderr(Stdio::piped());
-        let output = command.output().expect("synod starts");
+        let output = program(&here, line).stdout(full()).output();
         assert_eq!(output.status.code(), Some(10), "{line}: {}", stderr(&output));
         assert!(stderr(&output).contains("cannot be printed: "), "{line}: {}", stderr(&output));
     }
@@ -192,9 +187,7 @@ fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
         let (reader, writer) = io::pipe().expect("a pipe");
         drop(reader);
         let commands = File::open(here.join("commands")).expect("it was made");
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        command.args(line.split_whitespace()).current_dir(&here).stdin(commands).stdout(writer);
-        let output = command.stderr(Stdio::piped()).output().expect("synod starts");
+        let output = program(&here, line).stdin(commands).stdout(writer).output();
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{line}");
     }
 }
@@ -202,36 +195,45 @@ fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
 /// The run is so long that it is interrupted before its end.
 #[test]
 fn ctrl_c_leaves_no_folder() {
-    let here = folder("interrupted");
+    let here = folder("interrupted-run");
     // Its first warning comes when the folder is there and the run begins.
     let output = interrupted(&here, "run raft --nodes 4 --ops 10000000 --sim-time 7d", "warning: ");
     assert_eq!(output.status.code(), Some(130), "{}", stderr(&output));
     assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "a folder is left");
 }
 
-/// `nohup` ignores SIGHUP, and so do all that it starts. Who is not started by it ends with its terminal, as by Ctrl-C.
+/// A sweep ignores SIGHUP if it was started with that signal ignored, as by `nohup`. Otherwise SIGHUP interrupts it, as Ctrl-C does.
 #[cfg(unix)]
 #[test]
 fn what_nohup_starts_outlives_its_terminal() {
+    use std::{env, sync::Arc, time::Duration};
+
+    use synod_tests_child::Program;
+
+    // The tests may run under `nohup` themselves, and a shell cannot undo an ignored signal. A handler can: children of a process that
+    // handles a signal get its default action. The test moves to a process of its own, so that the handler affects no other test.
+    const ALONE: &str = "NOHUP_TEST_IS_ALONE";
+    if env::var_os(ALONE).is_none() {
+        let output =
+            Program::test("terminal::what_nohup_starts_outlives_its_terminal").env(ALONE, "1").output();
+        assert!(stdout(&output).contains(" 1 passed"), "{}{}", stdout(&output), stderr(&output));
+        return;
+    }
+    signal_hook::flag::register(signal_hook::consts::SIGHUP, Arc::default()).expect("SIGHUP can be handled");
+
     let here = folder("hangup");
     let sweep = |prepared: &str, seeds: &str| {
-        // The first line on stderr says that the sweep has begun.
-        let line = format!(
-            "{prepared} exec {} sweep raft --seeds {seeds} --jobs 1 --json 2> chatter",
-            env!("CARGO_BIN_EXE_synod")
-        );
-        let mut shell = Command::new("sh");
-        let child = shell.args(["-c", &line]).current_dir(&here).stdout(Stdio::piped()).spawn();
-        let child = child.expect("there is a shell");
-        while !fs::read_to_string(here.join("chatter")).is_ok_and(|text| text.contains("sweeping")) {
-            std::thread::yield_now();
-        }
-        Command::new("kill").args(["-HUP", &child.id().to_string()]).status().expect("it can be signalled");
-        fs::remove_file(here.join("chatter")).expect("it was written");
-        let output = child.wait_with_output().expect("it ends");
+        let mut shell =
+            Program::shell(&format!("{prepared} exec \"$0\" sweep raft --seeds {seeds} --jobs 1 --json"));
+        // The four waits together stay below the limit of the outer process, which could not kill the sweep.
+        shell.arg(env!("CARGO_BIN_EXE_synod")).current_dir(&here).limit(Duration::from_secs(140));
+        let mut child = shell.start();
+        assert!(child.says("sweeping"), "{}", child.log());
+        child.signal(&["HUP"]);
+        let output = child.output();
         let document: serde_json::Value = serde_json::from_slice(&output.stdout).expect("one document");
         (output.status.code(), document["interrupted"].clone())
     };
     assert_eq!(sweep("trap '' HUP;", "0..20"), (Some(0), false.into()));
-    assert_eq!(sweep("", "0..100000000"), (Some(130), true.into()));
+    assert_eq!(sweep("", "0..100000"), (Some(130), true.into()));
 }

@@ -1,9 +1,10 @@
 //! What a sweep and a run print to be typed next, and what comes of it.
-use std::{fs, process::Command};
+use std::fs;
 
 use synod_lab::{ALGORITHMS, Counterexample, counterexample::Course, node_knobs};
 use synod_protocol::Violation;
 use synod_simulator::Config;
+use synod_tests_child::Program;
 
 use crate::{folder, stderr, stdout, synod};
 
@@ -23,10 +24,7 @@ fn what_is_printed_can_be_typed() {
     let bin =
         std::path::Path::new(env!("CARGO_BIN_EXE_synod")).parent().expect("a folder").display().to_string();
     let path = format!("{bin}:{}", std::env::var("PATH").unwrap_or_default());
-    let type_in = |command: &str| {
-        let shell = Command::new("sh").args(["-c", command]).current_dir(&here).env("PATH", &path).output();
-        shell.expect("there is a shell")
-    };
+    let type_in = |command: &str| Program::shell(command).current_dir(&here).env("PATH", &path).output();
     let text = stdout(&output);
     let printed: Vec<&str> =
         text.lines().filter_map(|line| line.find("synod ").map(|place| &line[place..])).collect();

@@ -69,9 +69,8 @@ mod tests {
         for text in
             ["nodes=3", "a b", "", "it's", "$HOME;`ls`", "network.delay=exponential 1ms..2s mean 20ms", "ü"]
         {
-            let echo =
-                std::process::Command::new("sh").args(["-c", &format!("printf %s {}", word(text))]).output();
-            assert_eq!(String::from_utf8_lossy(&echo.expect("there is a shell").stdout), text);
+            let echo = synod_tests_child::Program::shell(&format!("printf %s {}", word(text))).output();
+            assert_eq!(String::from_utf8_lossy(&echo.stdout), text);
         }
         assert_eq!(word("disk.checksums=false"), "disk.checksums=false");
     }

@@ -3,7 +3,7 @@ use std::{
     env, fs,
     os::unix::fs::PermissionsExt,
     path::Path,
-    process::{self, Command},
+    process,
     sync::{Arc, atomic::AtomicBool},
 };
 
@@ -102,9 +102,8 @@ fn a_program_that_forgets_to_work_is_told() {
         assert!(!options.out.exists(), "{error}");
         return;
     }
-    let mut command = Command::new(env::current_exe().expect("it has a name"));
-    command.args(["--exact", NAME, "--nocapture"]).env(ASKED, format!("1 50 {}", process::id()));
-    let output = command.output().expect("it runs");
+    let output =
+        synod_tests_child::Program::test(NAME).env(ASKED, format!("1 50 {}", process::id())).output();
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(
         output.status.success() && said.contains("{\"Failed\":\"the program has to call `work_if_asked`"),

@@ -2,13 +2,14 @@
 use std::{
     fs,
     os::unix::fs::symlink,
-    process::{Command, Stdio},
+    process::Stdio,
     thread,
     time::{Duration, Instant},
 };
 
 use synod_mapreduce::Phase;
 use synod_mapreduce_files::{Options, jobs::WordCount, run};
+use synod_tests_child::Program;
 
 use crate::support::{Folder, WORKER, do_it, options, parts};
 
@@ -82,8 +83,7 @@ fn a_job_may_follow_one_that_was_killed() {
     let input = folder.write("text", "a\n");
     let options = Options { reducers: Some(1), ..options(&input, folder.path("out")) };
     // It waits for its input.
-    let mut job =
-        Command::new(WORKER).arg(&options.out).arg("-").stdin(Stdio::piped()).spawn().expect("it runs");
+    let job = Program::new(WORKER).arg(&options.out).arg("-").stdin(Stdio::piped()).start();
     let began = Instant::now();
     while !options.out.join(".tasks/lock").exists() {
         assert!(began.elapsed() < Duration::from_secs(60), "the job does not begin");
@@ -91,7 +91,8 @@ fn a_job_may_follow_one_that_was_killed() {
     }
     let error = do_it(&WordCount, &options).expect_err("there is a job already").to_string();
     assert!(error.contains("another job writes its output there"), "{error}");
-    job.kill().and_then(|()| job.wait()).expect("it can be killed");
+    // Dropping the child kills it.
+    drop(job);
     // As if it had been killed while its parts got their names.
     folder.write("out/part-00007", "some of the output");
     do_it(&WordCount, &options).expect("it is counted");

@@ -3,7 +3,6 @@ use std::{
     fs::{self, File},
     io::Write,
     path::Path,
-    process::{Command, Stdio},
 };
 
 use flate2::{Compression, write::GzEncoder};
@@ -12,6 +11,7 @@ use synod_mapreduce_files::{
     Options,
     jobs::{Sort, WordCount},
 };
+use synod_tests_child::Program;
 
 use crate::support::{Folder, WORKER, do_it, options, parts, text};
 
@@ -82,9 +82,7 @@ fn standard_input_is_read() {
     {
         let stdin = File::open(folder.write(name, &input)).expect("it can be read");
         let out = folder.path(&format!("out-{name}"));
-        let mut command = Command::new(WORKER);
-        command.arg(&out).arg(Path::new("-")).arg(&file).stdin(Stdio::from(stdin));
-        let output = command.output().expect("it runs");
+        let output = Program::new(WORKER).arg(&out).arg(Path::new("-")).arg(&file).stdin(stdin).output();
         let lines = if input.is_empty() { 1 } else { 4 };
         assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{lines} lines, 0 skipped\n"), "{name}");
         let longest = parts(&out).concat().windows(8).any(|line| line == b"    3\t1\n");

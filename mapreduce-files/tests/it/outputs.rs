@@ -1,13 +1,11 @@
 //! Each job comes to what a few lines without it do, however little memory there is.
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    process::Command,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use synod_mapreduce_files::{
     Options,
     jobs::{Grep, Index, Sort, WordCount},
 };
+use synod_tests_child::Program;
 
 use crate::support::{Folder, WORKER, do_it, options, parts, text};
 
@@ -109,7 +107,7 @@ fn words_are_indexed() {
 fn lengths_are_counted() {
     let folder = Folder::new();
     let input = folder.write("text", format!("a\nbb\n{}\ncc\n", "x".repeat(70_000)));
-    let output = Command::new(WORKER).arg(folder.path("out")).arg(input).output().expect("it runs");
+    let output = Program::new(WORKER).arg(folder.path("out")).arg(input).output();
     assert_eq!(String::from_utf8_lossy(&output.stdout), "3 lines, 1 skipped\n");
     let mut lines: Vec<_> =
         parts(&folder.path("out")).concat().split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();

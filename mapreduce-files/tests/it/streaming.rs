@@ -2,13 +2,13 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Command,
     sync::atomic::Ordering,
     thread,
     time::{Duration, Instant},
 };
 
 use synod_mapreduce_files::{Commands, Error, Options, Report, jobs::WordCount, run_commands};
+use synod_tests_child::Program;
 
 use crate::support::{Folder, do_it, options, parts, text};
 
@@ -107,7 +107,7 @@ fn hangs(folder: &Folder) -> (String, PathBuf) {
 /// A process that has ended may stand in the list until somebody asks how.
 fn lives(pid: &Path) -> bool {
     let pid = fs::read_to_string(pid).expect("it has begun");
-    let ps = Command::new("ps").args(["-o", "stat=", "-p", pid.trim()]).output().expect("it runs");
+    let ps = Program::new("ps").args(["-o", "stat=", "-p", pid.trim()]).output();
     !ps.stdout.is_empty() && !ps.stdout.starts_with(b"Z")
 }
 

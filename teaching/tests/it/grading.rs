@@ -2,12 +2,12 @@
 use std::{
     env, fs,
     path::{Path, PathBuf},
-    process::Command,
 };
 
 use serde::Deserialize;
 use serde_json::Value;
 use synod_teaching::{Bodies, Checkout, Desk, DeskOptions, Lab, Mutation, Project, Submission, mutate};
+use synod_tests_child::Program;
 
 use crate::{command, ended, folder, lab};
 
@@ -114,7 +114,7 @@ fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() 
 fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project() {
     let here = folder("student");
     let cargo = |project: &str, line: &str| {
-        let mut cargo = Command::new(env!("CARGO"));
+        let mut cargo = Program::new(env!("CARGO"));
         cargo.args(line.split(' ')).current_dir(here.join(project));
         ended(cargo.env("CARGO_BUILD_BUILD_DIR", desk().join("target")))
     };

@@ -2,8 +2,11 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::{Command, Output},
+    process::Output,
+    time::Duration,
 };
+
+use synod_tests_child::Program;
 
 mod labs;
 mod verbs;
@@ -21,15 +24,15 @@ fn folder(name: &str) -> PathBuf {
 }
 
 /// `cargo lab` with these words, in this folder.
-fn command(here: &Path, line: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_cargo-lab"));
-    command.args(line.split(' ')).current_dir(here).env_remove("SYNOD_SECRET");
+fn command(here: &Path, line: &str) -> Program {
+    let mut command = Program::new(env!("CARGO_BIN_EXE_cargo-lab"));
+    command.args(line.split(' ')).current_dir(here);
     command
 }
 
-/// The exit code, stdout and stderr of a command.
-fn ended(command: &mut Command) -> (Option<i32>, String, String) {
-    let Output { status, stdout, stderr } = command.output().expect("it can be started");
+/// The exit code, stdout and stderr of a command, which may compile a lab from cold.
+fn ended(command: &mut Program) -> (Option<i32>, String, String) {
+    let Output { status, stdout, stderr } = command.limit(Duration::from_secs(1_800)).output();
     let text = |bytes| String::from_utf8(bytes).expect("it prints text");
     (status.code(), text(stdout), text(stderr))
 }

@@ -7,6 +7,7 @@ use std::{
     fs,
 };
 
+use serde::Deserialize;
 use synod_tla::{Model, Shelf, When};
 use tla_checker::{
     ast::Value, checker::prepare_spec, config::parse_cfg, load::prepare_from_path, parser::parse,
@@ -14,8 +15,13 @@ use tla_checker::{
 
 use crate::models::shelf;
 
-/// These constants name one node, so they have no size. The same is true of a constant that a cfg gives its own name (`s1 = s1`).
-const NAMES: &[&str] = &["C", "Collector", "Join", "Sink", "Source"];
+/// The key of `tla/x/exceptions.toml` that this test reads.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Exceptions {
+    /// These constants name one node, so they have no size. The same is true of a constant that a cfg gives its own name (`s1 = s1`).
+    node_names: Vec<String>,
+}
 
 #[test]
 fn every_constant_is_at_least_two_in_some_model() {
@@ -48,6 +54,7 @@ Rich == [k \in {"x", "y"} |-> 2]
         expected += &format!("[[model]]\ncfg = 'toy/Toy.{name}'\n{result}\n");
     }
     copy.write("toy/Toy.tla", spec).expect("a temporary folder");
+    copy.write("toy/exceptions.toml", "node_names = ['Source']").expect("a temporary folder");
     let named = |expected: &str| {
         copy.write("toy/expected.toml", expected).expect("a temporary folder");
         let lacking = too_small(&Shelf::open(copy.folder()).expect("the toy's models"), "toy");
@@ -60,6 +67,10 @@ Rich == [k \in {"x", "y"} |-> 2]
 /// Returns a line for each constant that no model of the folder makes large enough.
 fn too_small(shelf: &Shelf, folder: &str) -> Vec<String> {
     let modules = Module::all(shelf, folder);
+    let exceptions =
+        fs::read_to_string(shelf.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
+    let Exceptions { node_names } =
+        toml::from_str(&exceptions).unwrap_or_else(|error| panic!("{folder}/exceptions.toml: {error}"));
     // A spec answers for the constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
     let mut open = BTreeMap::new();
     for (name, module) in &modules {
@@ -77,7 +88,7 @@ fn too_small(shelf: &Shelf, folder: &str) -> Vec<String> {
         let values = constants_of(shelf, model, is_wanted);
         open.retain(|(module, constant), (modes, seen)| {
             seen.extend(values.get(*constant).filter(|_| read.contains_key(*module)).cloned());
-            !is_enough(constant, modes, seen)
+            !is_enough(constant, modes, seen, &node_names)
         });
     }
     open.iter()
@@ -86,7 +97,7 @@ fn too_small(shelf: &Shelf, folder: &str) -> Vec<String> {
 }
 
 /// Whether the values that the models give to a constant are enough. `modes` are the strings that it may be.
-fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>) -> bool {
+fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>, node_names: &[String]) -> bool {
     seen.iter().any(|value| match value {
         Value::Int(bound) => *bound >= 2,
         Value::Set(elements) => elements.len() >= 2,
@@ -95,7 +106,7 @@ fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>) -> bool {
         Value::Record(fields) => are_two(fields.values()),
         Value::Bool(is_set) => seen.contains(&Value::Bool(!is_set)),
         Value::Str(_) => modes.len() >= 2 && modes.iter().all(|mode| seen.contains(mode)),
-        Value::Model(name) => **name == *constant || NAMES.contains(&constant),
+        Value::Model(name) => **name == *constant || node_names.iter().any(|it| it == constant),
         Value::IntSet(_) => true,
     })
 }

@@ -123,8 +123,7 @@ fn a_leader_does_not_wait_for_a_hand_over_that_is_denied() {
             .contains("change under way")
     });
     let leader = &mut nodes[usize::from(cluster.metric(2, "synod_leader") == 1)];
-    let kill = format!("kill {}", leader.0.id());
-    std::process::Command::new("sh").args(["-c", &kill]).status().expect("there is a shell");
+    leader.0.signal(&["TERM"]);
     leader.says("ends the hand-over: denied: change under way");
 }
 

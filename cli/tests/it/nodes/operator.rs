@@ -2,18 +2,15 @@
 use std::{
     collections::BTreeMap,
     fs,
-    io::{BufRead, BufReader},
     path::{Path, PathBuf},
-    process::{Child, Command, Stdio},
-    sync::mpsc::{self, Receiver, RecvTimeoutError},
-    thread,
     time::{Duration, Instant},
 };
 
 use serde_json::Value as Json;
 use synod_runtime::{Client, Config, Operation, Outcome, free_ports};
+use synod_tests_child::Child;
 
-use crate::{folder, stderr, stdout, synod};
+use crate::{folder, program, stderr, stdout, synod};
 
 mod configs;
 mod disks;
@@ -33,38 +30,7 @@ struct Nodes {
     name: String,
     algorithm: &'static str,
     port: u16,
-    running: BTreeMap<u16, Running>,
-}
-
-struct Running {
-    child: Child,
-    lines: Receiver<String>,
-    /// The lines that were read so far.
-    log: String,
-}
-
-impl Running {
-    /// Reads the log until it has these words, or ends. Says which of the two it was.
-    fn says(&mut self, words: &str) -> bool {
-        let began = Instant::now();
-        while !self.log.contains(words) {
-            match self.lines.recv_timeout(PATIENCE.saturating_sub(began.elapsed())) {
-                Ok(line) => self.log += &(line + "\n"),
-                Err(RecvTimeoutError::Disconnected) => return false,
-                Err(RecvTimeoutError::Timeout) => {
-                    panic!("the node goes on without saying {words:?}:\n{}", self.log)
-                }
-            }
-        }
-        true
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
+    running: BTreeMap<u16, Child>,
 }
 
 fn until(what: impl Fn() -> String, mut holds: impl FnMut() -> bool) {
@@ -124,21 +90,15 @@ impl Nodes {
         self.folder.join(name)
     }
 
-    fn spawn(&mut self, id: u16, options: &str) -> &mut Running {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        command.args(["node", self.algorithm, "--id", &id.to_string()]).args(options.split_whitespace());
-        command.current_dir(&self.folder).env_remove("RUST_LOG").stderr(Stdio::piped());
-        let (sender, lines) = mpsc::channel();
-        let mut node = Running { child: command.spawn().expect("it starts"), lines, log: String::new() };
-        let log = BufReader::new(node.child.stderr.take().expect("a pipe"));
-        thread::spawn(move || log.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+    fn spawn(&mut self, id: u16, options: &str) -> &mut Child {
         assert!(!self.running.contains_key(&id), "n{id} runs already");
-        self.running.entry(id).or_insert(node)
+        let mut node = program(&self.folder, &format!("node {} --id {id} {options}", self.algorithm));
+        self.running.entry(id).or_insert(node.limit(PATIENCE).start())
     }
 
     fn says(&mut self, id: u16, words: &str) {
         let node = self.running.get_mut(&id).expect("it was started");
-        assert!(node.says(words), "n{id} has ended without saying {words:?}:\n{}", node.log);
+        assert!(node.says(words), "n{id} has ended without saying {words:?}:\n{}", node.log());
     }
 
     fn start(&mut self, ids: &[u16], options: &str) {
@@ -157,9 +117,11 @@ impl Nodes {
     /// Waits until the node ends with this code, and returns its log.
     fn ends(&mut self, id: u16, code: i32) -> String {
         let mut node = self.running.remove(&id).expect("it was started");
-        assert!(!node.says("panicked"), "{}", node.log);
-        assert_eq!(node.child.wait().expect("it ends").code(), Some(code), "{}", node.log);
-        node.log.clone()
+        let output = node.output();
+        let log = stderr(&output);
+        assert!(!log.contains("panicked"), "{log}");
+        assert_eq!(output.status.code(), Some(code), "{log}");
+        log
     }
 
     fn is_refused(&mut self, id: u16, options: &str) -> String {
@@ -172,8 +134,7 @@ impl Nodes {
     }
 
     fn terminate(&self, id: u16) {
-        let terminate = format!("kill {}", self.running[&id].child.id());
-        Command::new("sh").args(["-c", &terminate]).status().expect("there is a shell");
+        self.running[&id].signal(&["TERM"]);
     }
 
     fn lose(&mut self, id: u16) {

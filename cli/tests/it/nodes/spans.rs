@@ -3,17 +3,17 @@ use std::{
     fs,
     io::{Read, Write},
     net::TcpStream,
-    path::PathBuf,
-    process::{Child, Command, Stdio},
+    path::{Path, PathBuf},
     sync::{Arc, Mutex},
     thread,
     time::{Duration, Instant},
 };
 
 use serde_json::Value as Json;
+use synod_tests_child::Child;
 
 use super::Cluster;
-use crate::{folder, stderr, stdout, synod};
+use crate::{folder, program, stderr, stdout, synod};
 
 /// Takes OTLP as JSON, and keeps the requests.
 struct Collector {
@@ -130,7 +130,7 @@ fn path<'a>(spans: &'a [Span], span: &'a Span) -> Vec<&'a Span> {
 }
 
 /// The highest term that has a leader, and that leader.
-fn leader(folder: &PathBuf) -> Option<(u64, u64)> {
+fn leader(folder: &Path) -> Option<(u64, u64)> {
     let status: Json = serde_json::from_slice(&synod(folder, "admin status --json").stdout).ok()?;
     let leaders = list(&status["nodes"]).iter().filter(|node| node["leads"] == true);
     leaders.filter_map(|node| node["term"].as_u64().zip(node["id"].as_u64())).max()
@@ -268,8 +268,8 @@ impl Cuttable {
 
 impl Drop for Cuttable {
     fn drop(&mut self) {
-        let _ = Command::new("sh").args(["-c", &format!("kill {}", self.0.id())]).status();
-        let _ = self.0.wait();
+        self.0.signal(&["TERM"]);
+        self.0.ends_in_time();
     }
 }
 
@@ -277,11 +277,10 @@ impl Drop for Cuttable {
 fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_its_last_heartbeat() {
     let (collector, folder) = (Collector::start(), folder("spans-cut"));
     let port = format!("--port={}", synod_runtime::free_ports(103).expect("there are ports"));
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    command.args("cluster raft --nodes=3 --cuttable --for=5m --otlp-detail=messages".split(' '));
+    let mut command = program(&folder, "cluster raft --nodes=3 --cuttable --for=5m --otlp-detail=messages");
     command.args(["--set=node.election_timeout=600ms..1200ms", &port, &collector.option()]);
-    command.env("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json").current_dir(&folder).stdout(Stdio::null());
-    let cluster = Cuttable(command.spawn().expect("synod starts"), folder.clone());
+    command.env("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json");
+    let cluster = Cuttable(command.start(), folder.clone());
     eventually("a put", || cluster.says("kv put a b").starts_with("[0]").then_some(()));
     let (term, old) = eventually("a leader", || leader(&folder));
     let others: Vec<_> = (1..=3).filter(|id| *id != old).collect();

@@ -1,0 +1,38 @@
+//! Trace validation of every algorithm that has a spec. A new algorithm is tested here as soon as it is in the list.
+use std::fs;
+
+use serde_json::Value;
+use synod_lab::ALGORITHMS;
+
+use crate::{folder, stderr, stdout, synod};
+
+/// The run has the algorithm's usual faults. In the corrupted copy, messages arrive that no node has sent.
+#[test]
+fn a_run_of_each_algorithm_is_accepted_and_a_corrupted_copy_is_rejected() {
+    for entry in ALGORITHMS.iter().filter(|entry| entry.spec.is_some()) {
+        let name = entry.name();
+        let here = folder(&format!("conform-all-{name}"));
+        let check = |line: &str, code: i32, said: &str| {
+            let output = synod(&here, line);
+            let text = stdout(&output);
+            let is_right = output.status.code() == Some(code) && text.starts_with(said);
+            assert!(is_right, "{name}: `synod {line}` in {}:\n{text}{}", here.display(), stderr(&output));
+        };
+        check(&format!("run {name} --seed 1 --ops 24 --sim-time 3s --files trace --whole --out ."), 0, "");
+        check("conform trace.jsonl --steps 1000", 0, "accepted: ");
+
+        let trace = fs::read_to_string(here.join("trace.jsonl")).expect("the run wrote its trace");
+        let corrupted: String = trace.lines().take(1_000).map(|line| without_sends(line) + "\n").collect();
+        fs::write(here.join("corrupted.jsonl"), corrupted).expect("a file can be written");
+        check("conform corrupted.jsonl", 1, "REJECTED at step ");
+    }
+}
+
+fn without_sends(line: &str) -> String {
+    let mut step: Value = serde_json::from_str(line).expect("a trace has JSON on each line");
+    let Some(Value::Array(effects)) = step.pointer_mut("/what/handled/effects") else {
+        return line.to_owned();
+    };
+    effects.retain(|effect| effect.get("Send").is_none());
+    step.to_string()
+}

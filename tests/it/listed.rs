@@ -1,0 +1,85 @@
+//! Every algorithm in the list of `lab/src/lib.rs` is tested by its own lab crate, and has mutants.
+//!
+//! No central test sweeps or model-checks all algorithms, because it would compile them all. So this test reads the lab crates' sources.
+use synod_lab::{ALGORITHM_NAMES, ALGORITHMS};
+
+use crate::files::{File, files};
+
+#[test]
+fn the_list_spells_each_name_as_its_algorithm_does() {
+    let names: Vec<_> = ALGORITHMS.iter().map(|entry| entry.name()).collect();
+    assert_eq!(ALGORITHM_NAMES, names, "left: `list!` in lab/src/lib.rs, right: each `Algorithm::NAME`");
+}
+
+#[test]
+fn every_algorithm_has_its_tests_and_mutants() {
+    let files = files();
+    let lacks = ALGORITHMS.iter().flat_map(|entry| lacks(&files, entry.name(), entry.check.is_some()));
+    let lacks: Vec<_> = lacks.collect();
+    assert!(lacks.is_empty(), "\n{}", lacks.join("\n"));
+}
+
+#[test]
+fn a_missing_test_or_file_of_mutants_is_named() {
+    let without = |name: &str, text: &str| {
+        let mut files = files();
+        files.iter_mut().for_each(|file| file.text = file.text.replace(text, ""));
+        lacks(&files, name, true).join("\n")
+    };
+    assert!(without("paxos", "sweep_holds::<Paxos>").contains("call `sweep_holds::<Paxos>`"));
+    assert_eq!(without("multipaxos", "sweep_holds::<Paxos>"), "");
+    assert!(without("2pc", "scopes_are_as_pinned").contains("`scopes_are_as_pinned::<Commit<TwoPhase>>`"));
+    assert!(without("paxos", "[[mutant]]").contains("paxos/mutants/paxos.toml"));
+    assert!(without("3pc", "\"3pc\"\n").contains("atomic-commit/mutants/3pc.toml"));
+}
+
+/// Returns a line for each thing that the algorithm lacks.
+fn lacks(files: &[File], name: &str, is_explored: bool) -> Vec<String> {
+    let Some((folder, algorithm)) = find(files, name) else {
+        return vec![format!(
+            "{name}: its listing in lab/src/lib.rs leads to no `Entry::of::<…>` in a lab crate's lib.rs"
+        )];
+    };
+    let mut lacks = Vec::new();
+    let tests = format!("{folder}/tests/");
+    let calls = |function: &str| {
+        let call = format!("{function}::<{algorithm}>(");
+        let mut lines =
+            files.iter().filter(|file| file.path.starts_with(&tests)).flat_map(|file| file.text.lines());
+        lines.any(|line| line.contains(&call) && !line.trim_start().starts_with("//"))
+    };
+    if !calls("sweep_holds") {
+        lacks.push(format!("{name}: a test in {tests} must call `sweep_holds::<{algorithm}>`"));
+    }
+    if is_explored && !calls("scopes_are_as_pinned") {
+        lacks.push(format!(
+            "{name}: a test in {tests} must call `scopes_are_as_pinned::<{algorithm}>`, or the entry must end in `.unexplored()`"
+        ));
+    }
+    // A file with the mutants of several algorithms names the algorithm in each mutant.
+    let mutants = format!("{}/mutants/", folder.split('/').next().unwrap_or_default());
+    let (own, key) = (format!("{mutants}{name}.toml"), format!("\nalgorithm = \"{name}\"\n"));
+    let mut lists =
+        files.iter().filter(|file| file.path.starts_with(&mutants) && file.text.contains("[[mutant]]"));
+    if !lists.any(|file| file.path == own || file.text.contains(&key)) {
+        lacks.push(format!("{name}: {own} must have a mutant"));
+    }
+    lacks
+}
+
+/// Finds the folder of an algorithm's lab crate, and the algorithm's type as that crate writes it.
+fn find<'a>(files: &'a [File], name: &str) -> Option<(&'a str, &'a str)> {
+    let text = |path: &str| files.iter().find(|file| file.path == path).map(|file| file.text.as_str());
+    let between = |text: &'a str, begin: &str, end: &str| Some(text.split_once(begin)?.1.split_once(end)?.0);
+    // A family reads `"paxos" synod_paxos_lab [paxos, multi_paxos] "paxos" PAXOS, "multipaxos" MULTI_PAXOS;`.
+    let (lab, listing) =
+        between(text("lab/src/lib.rs")?, "\nlist! {", "\n}")?.split(';').find_map(|family| {
+            let (head, algorithms) = family.split_once(']')?;
+            let listing = algorithms.split_once(&format!("\"{name}\""))?.1.split(',').next()?.trim();
+            Some((head.split_whitespace().find(|word| word.starts_with("synod_"))?, listing))
+        })?;
+    let folder =
+        between(text("lab/Cargo.toml")?, &format!("\n{} = {{ path = \"../", lab.replace('_', "-")), "\"")?;
+    let listing = text(&format!("{folder}/src/lib.rs"))?.split_once(&format!(" {listing}: Listing"))?.1;
+    Some((folder, between(listing, "Entry::of::<", ">(")?))
+}
