@@ -3,12 +3,13 @@ use std::{env, fmt::Write, fs, path::Path};
 
 fn main() {
     let here = env::var("CARGO_MANIFEST_DIR").expect("cargo says where the crate is");
+    // Cargo watches the whole folder, so that it also notices the specs of a new algorithm.
+    println!("cargo:rerun-if-changed={here}");
     let mut files = Vec::new();
     for folder in fs::read_dir(&here).expect("the crate's folder can be read") {
         let folder = folder.expect("the crate's folder can be read").path();
         let is_algorithm = folder.is_dir() && !["src", "tests"].iter().any(|other| folder.ends_with(other));
         if is_algorithm {
-            println!("cargo:rerun-if-changed={}", folder.display());
             files.extend(specs_in(&folder));
         }
     }
@@ -19,7 +20,6 @@ fn main() {
         let file = Path::new(&file);
         let name = file.strip_prefix(root).expect("it lies below the crate").display().to_string();
         let name = name.replace('\\', "/");
-        println!("cargo:rerun-if-changed={}", file.display());
         writeln!(list, "({name:?}, include_str!({:?})),", file.display().to_string())
             .expect("a string takes it");
     }

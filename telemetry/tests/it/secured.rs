@@ -1,10 +1,9 @@
 //! To a collector behind https, whose certificate is its own.
 use std::{
     fs,
-    io::BufReader,
+    io::{self, BufReader},
     net::SocketAddr,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
     sync::mpsc,
     thread,
     time::Duration,
@@ -12,6 +11,7 @@ use std::{
 
 use native_tls::{Identity, TlsAcceptor};
 use synod_telemetry::live::{ExportError, Exporter, Target};
+use synod_tests_child::Program;
 use tokio::{
     io::copy_bidirectional,
     net::{TcpListener, TcpStream},
@@ -27,10 +27,10 @@ fn certificate(test: &str) -> (PathBuf, PathBuf) {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
     fs::create_dir_all(&folder).expect("a folder can be made");
     let (certificate, key) = (folder.join("certificate.pem"), folder.join("key.pem"));
-    let mut openssl = Command::new("openssl");
+    let mut openssl = Program::new("openssl");
     openssl.args("req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost".split(' '));
     openssl.args(["-addext", "subjectAltName=IP:127.0.0.1"]).arg("-keyout").arg(&key).arg("-out");
-    let made = openssl.arg(&certificate).output().expect("openssl is there where its headers are");
+    let made = openssl.arg(&certificate).output();
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     (certificate, key)
 }
@@ -89,12 +89,12 @@ fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
     let (certificate, key) = certificate("identity");
     let port =
         std::net::TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound").port();
-    let mut server = Command::new("openssl");
+    let mut server = Program::new("openssl");
     server.args(["s_server", "-quiet", "-naccept", "1", "-Verify", "1", "-verify_return_error", "-accept"]);
     server.arg(format!("127.0.0.1:{port}")).arg("-CAfile").arg(&certificate).arg("-cert").arg(&certificate);
-    server.arg("-key").arg(&key).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut server = server.spawn().expect("openssl is there where its headers are");
-    let (asks, mut answers) = (server.stdout.take().expect("a pipe"), server.stdin.take().expect("a pipe"));
+    let ((asks, stdout), (stdin, mut answers)) = (io::pipe().expect("a pipe"), io::pipe().expect("a pipe"));
+    let running = server.arg("-key").arg(&key).stdin(stdin).stdout(stdout).start();
+    drop(server);
     let got = Got::default();
     let keeper = got.clone();
     thread::spawn(move || {
@@ -115,7 +115,7 @@ fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
     target.backoff.first = Duration::from_millis(20);
     let spans = run();
     let delivery = Exporter::to(&target).and_then(|mut exporter| exporter.deliver(&spans, moment()));
-    let _ = (server.kill(), server.wait());
+    drop(running);
     assert_eq!(delivery.expect("it accepts").accepted, spans.count() as u64);
     assert!(!got.requests().is_empty());
 }

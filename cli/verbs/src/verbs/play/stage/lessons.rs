@@ -97,8 +97,8 @@ fn the_stage_continues_from_an_earlier_step_and_takes_that_back() {
 #[test]
 fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
     for entry in ALGORITHMS {
-        // Three nodes make no stream, and the film has no rows for a cluster that makes no sense.
-        let nodes = if entry.name() == "stream" { 5 } else { 3 };
+        // The film has no rows for a cluster that is too small.
+        let nodes = entry.subject.least_nodes.max(3);
         let node = (entry.subject.node)(&Config { nodes, ..Config::new(0) });
         let (violation, course) = (nothing(""), Course::Actions(Vec::new()));
         let mut stage =
