@@ -6,8 +6,10 @@ use alloc::{
 };
 use core::fmt;
 
+use synod_protocol::{Note, note};
+
 use crate::{
-    Branch, CommitEvent, Decision, Response, Why,
+    Ballot, Branch, CommitEvent, Decision, Response, Why,
     paxos_commit::{self, PaxosCommitMessage, Vote, Votes},
     three_phase::{self, Standing, ThreePhaseMessage},
     two_phase::{self, TwoPhaseMessage},
@@ -122,31 +124,70 @@ impl Decision {
 }
 
 impl CommitEvent {
-    /// What the node did, in a few words. `None` if the messages of the same step say it already.
-    pub fn caption(&self) -> Option<String> {
+    /// Describes the event for diagrams, films, stories and traces.
+    pub fn describe(&self) -> Note {
         use CommitEvent::*;
-        Some(match self {
-            Began { txn, .. } => format!("begins {txn}"),
-            Prepared { txn } => format!("promises {txn}"),
-            Refused { txn, holder: Some(holder) } => format!("refuses {txn}: {holder} has a lock"),
-            Refused { txn, holder: None } => format!("refuses {txn} for ever"),
-            Decided { txn, decision } => format!("DECIDES: {txn} {}", decision.in_past()),
-            Learned { txn, decision } => format!("{txn} {}", decision.in_past()),
-            Forgot { txn } => format!("forgets {txn}"),
-            InDoubt { txn } => format!("in doubt about {txn}"),
-            Told { txn, to, decision } => format!("tells {to}: {txn} {}", decision.in_past()),
-            Presumed { txn, .. } => format!("knows nothing of {txn}: abort"),
-            StartedPreCommit { txn } => format!("all said yes to {txn}"),
-            PreCommitted { txn } => format!("pre-commits {txn}"),
-            TookOver { txn } => format!("TAKES OVER {txn}"),
-            Accepted { txn, ballot, of } => format!("accepts {of}'s vote on {txn} in {ballot}"),
-            Promised { txn, ballot } => format!("promises ballot {ballot} of {txn}"),
-            StartedBallot { txn, ballot } => format!("BEGINS BALLOT {ballot} of {txn}"),
-            OutOfBallots { txn } => format!("has no ballot left for {txn}"),
-            Proposed { txn, ballot } => format!("proposes in ballot {ballot} of {txn}"),
-            SawCallAgain { txn } => format!("knows {txn}"),
-            PutOff { txn, open } => format!("puts {txn} off: {open} is undecided"),
-            IgnoredNonsense { .. } => "ignores it".into(),
+        match self {
+            Began { txn, participants } => {
+                let many = if *participants == 1 { "" } else { "s" };
+                note!("begins {txn}")
+                    .because(format!("it asks {participants} participant{many} to vote"))
+                    .detail()
+            }
+            Prepared { txn } => note!("promises {txn}")
+                .because("it votes yes, and holds its locks until it knows the outcome")
+                .agrees(),
+            Refused { txn, holder: Some(holder) } => {
+                note!("refuses {txn}: {holder} has a lock").refuses("another has the lock").detail()
+            }
+            Refused { txn, holder: None } => note!("refuses {txn} for ever")
+                .because("it has not voted, and will never vote yes")
+                .answers("refuses for good")
+                .detail(),
+            Decided { txn, decision } => note!("DECIDES that {txn} is {}", decision.in_past())
+                .answers(if *decision == Decision::Commit { "decides: commit" } else { "decides: abort" })
+                .detail(),
+            Learned { txn, decision } => note!("learns that {txn} is {}", decision.in_past()).detail(),
+            Forgot { txn } => note!("forgets {txn}").because("every participant has the outcome"),
+            InDoubt { txn } => note!("in doubt about {txn}")
+                .because("it may not decide alone, so it asks")
+                .answers("in doubt, asks how it ended")
+                .major(),
+            Told { txn, to, decision } => {
+                note!("tells {to}: {txn} {}", decision.in_past()).answers(decision.in_past())
+            }
+            Presumed { txn, to } => note!("finds no decision on {txn}")
+                .because(format!("that means abort, which it tells {to}"))
+                .answers("aborted: nobody knows of it")
+                .detail(),
+            StartedPreCommit { txn } => Note::fact(format!("all said yes to {txn}"))
+                .because("everybody learns that before anybody commits"),
+            PreCommitted { txn } => {
+                note!("pre-commits {txn}").because("it now knows that all voted yes").agrees()
+            }
+            TookOver { txn } => note!("TAKES OVER {txn}")
+                .because("it misses the coordinator, and asks how far the others are")
+                .answers("takes over")
+                .major(),
+            // A later ballot proposes all votes at once, and the event names only the first.
+            Accepted { txn, ballot, .. } if *ballot != Ballot::ZERO => {
+                note!("accepts the votes on {txn} in {ballot}").agrees()
+            }
+            Accepted { txn, ballot, of } => note!("accepts {of}'s vote on {txn} in {ballot}").agrees(),
+            Promised { txn, ballot } => note!("promises ballot {ballot} of {txn}").agrees(),
+            // Impatient nodes often begin ballots although no leader was lost, so this is a detail.
+            StartedBallot { txn, ballot } => note!("BEGINS BALLOT {ballot} of {txn}")
+                .because("any majority can end it")
+                .answers("begins a later ballot")
+                .detail(),
+            OutOfBallots { txn } => note!("has no ballot left for {txn}"),
+            Proposed { txn, ballot } => note!("proposes in ballot {ballot} of {txn}")
+                .because("the votes that a majority reports, and no for any other"),
+            SawCallAgain { txn } => {
+                note!("knows {txn}").because("it is asked again, and does not begin it twice")
+            }
+            PutOff { txn, open } => note!("puts {txn} off: {open} is undecided"),
+            IgnoredNonsense { .. } => note!("ignores it"),
             Restarted { .. }
             | GotVote { .. }
             | GotAck { .. }
@@ -154,7 +195,12 @@ impl CommitEvent {
             | GotPreAck { .. }
             | ToldState { .. }
             | GotState { .. }
-            | IgnoredStale { .. } => return None,
-        })
+            | IgnoredStale { .. } => Note::silent(),
+        }
+    }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
+    pub fn caption(&self) -> Option<String> {
+        self.describe().caption()
     }
 }

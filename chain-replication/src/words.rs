@@ -6,6 +6,8 @@ use alloc::{
 };
 use core::fmt;
 
+use synod_protocol::{Note, note};
+
 use synod_protocol::{NodeId, StateMachine};
 
 use crate::{Body, ChainEvent, ChainMessage, Configuration, RoleName};
@@ -75,40 +77,59 @@ impl fmt::Display for RoleName {
 }
 
 impl ChainEvent {
-    /// What the node did, in a few words. `None` if the messages of the same step say it already.
+    /// Describes the event for diagrams, films, stories and traces.
+    pub fn describe(&self) -> Note {
+        use ChainEvent::*;
+        match self {
+            Appended { index, .. } => note!("gives place {index}"),
+            Updated { .. } => Note::silent().answers("stored"),
+            Committed { index, .. } => note!("ANSWERS up to {index}").answers("committed"),
+            SawCallAgain { client, .. } => note!("knows this call of {client}"),
+            Configured { epoch, role, .. } => note!("is {role} in e{epoch}").detail(),
+            SentState { to, .. } => note!("gives {to} the state").detail(),
+            Restored { index, .. } => note!("has the state after {index}").answers("taken").detail(),
+            HandedOver { to, .. } => note!("HANDS OVER to {to}")
+                .because(format!("it now answers only what {to} has as well"))
+                .major(),
+            AskedTail { .. } => note!("is asked for what is being written (a dirty read): it asks the tail")
+                .implied()
+                .detail(),
+            ToldVersion { index, to, .. } => {
+                Note::fact(format!("the tail tells {to} that everything up to update {index} is answered"))
+                    .implied()
+                    .detail()
+            }
+            AnsweredReads { clean, dirty: 0, .. } => note!("answers {clean} reads"),
+            AnsweredReads { clean, dirty, .. } => {
+                note!("answers {} reads, {dirty} by the tail's word", clean + dirty)
+            }
+            AnsweredAnyhow { .. } => note!("answers what it has"),
+            Excluded { epoch, chain, serves, .. } => {
+                let short = if *serves { "" } else { ", and the chain is too short to answer" };
+                Note::fact(format!("EPOCH {epoch} IS {}", in_order(chain)))
+                    .because(format!("the master takes servers for dead{short}"))
+                    .major()
+            }
+            Promoted { epoch, chain } => Note::fact(format!("EPOCH {epoch} IS {}", in_order(chain)))
+                .because("it has a new tail")
+                .major(),
+            Admitted { epoch, server } => note!("LETS {server} JOIN in epoch {epoch}").major(),
+            Named { server, was_known: false, .. } => note!("hears of {server}"),
+            Named { epoch, server, .. } => Note::fact(format!("EPOCH {epoch} IS WITHOUT {server}"))
+                .because("it has lost its disk, and has to join anew")
+                .major(),
+            SaidHello { .. } => note!("is nobody yet"),
+            IgnoredOldEpoch { epoch, .. } => note!("ignores e{epoch}").refuses("the epoch is over"),
+            FellBehind { epoch, .. } => note!("has not heard of e{epoch}"),
+            IgnoredNonsense { .. } => note!("ignores it"),
+            Booted { .. } | Acknowledged { .. } | AskedMaster { .. } | TookRead { .. } | Confirmed { .. } => {
+                Note::silent()
+            }
+        }
+    }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
     pub fn caption(&self) -> Option<String> {
-        Some(match self {
-            ChainEvent::Appended { index, .. } => format!("gives place {index}"),
-            ChainEvent::Committed { index, .. } => format!("ANSWERS up to {index}"),
-            ChainEvent::SawCallAgain { client, .. } => format!("knows this call of {client}"),
-            ChainEvent::Configured { epoch, role, .. } => format!("is {role} in e{epoch}"),
-            ChainEvent::SentState { to, .. } => format!("gives {to} the state"),
-            ChainEvent::Restored { index, .. } => format!("has the state after {index}"),
-            ChainEvent::HandedOver { to, .. } => format!("HANDS OVER to {to}"),
-            ChainEvent::AnsweredReads { clean, dirty: 0, .. } => format!("answers {clean} reads"),
-            ChainEvent::AnsweredReads { clean, dirty, .. } => {
-                format!("answers {} reads, {dirty} by the tail's word", clean + dirty)
-            }
-            ChainEvent::AnsweredAnyhow { .. } => "answers what it has".into(),
-            ChainEvent::Excluded { epoch, chain, .. } => format!("E{epoch} IS {}", in_order(chain)),
-            ChainEvent::Admitted { epoch, server } => format!("E{epoch}: {server} MAY JOIN"),
-            ChainEvent::Named { server, was_known: false, .. } => format!("hears of {server}"),
-            ChainEvent::Named { epoch, server, was_known: true } => {
-                format!("E{epoch} IS WITHOUT {server}, WHICH LOST ITS DISK")
-            }
-            ChainEvent::SaidHello { .. } => "is nobody yet".into(),
-            ChainEvent::Promoted { epoch, chain } => format!("E{epoch} IS {}", in_order(chain)),
-            ChainEvent::IgnoredOldEpoch { epoch, .. } => format!("ignores e{epoch}"),
-            ChainEvent::FellBehind { epoch, .. } => format!("has not heard of e{epoch}"),
-            ChainEvent::IgnoredNonsense { .. } => "ignores it".into(),
-            ChainEvent::Booted { .. }
-            | ChainEvent::Updated { .. }
-            | ChainEvent::Acknowledged { .. }
-            | ChainEvent::AskedMaster { .. }
-            | ChainEvent::AskedTail { .. }
-            | ChainEvent::ToldVersion { .. }
-            | ChainEvent::TookRead { .. }
-            | ChainEvent::Confirmed { .. } => return None,
-        })
+        self.describe().caption()
     }
 }

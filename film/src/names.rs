@@ -48,6 +48,11 @@ fn capital(value: &Value) -> Option<&str> {
     }
 }
 
+/// Says whether a film finds a role in this view of a node.
+pub fn shows_role(view: &Value) -> bool {
+    face(view).0.is_some()
+}
+
 /// The role and the epoch that a node's state shows: `leader`, `term 3`.
 pub(crate) fn face(view: &Value) -> (Option<String>, Option<String>) {
     let role = ROLES.iter().find_map(|name| find(view, name, &role_in)).or_else(|| match view {

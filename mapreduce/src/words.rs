@@ -2,6 +2,8 @@
 use alloc::{format, string::String};
 use core::fmt;
 
+use synod_protocol::{Note, note};
+
 use crate::{Attempt, Job, JobId, MapReduceEvent, Phase, TaskId, WorkerId, message::Message};
 
 /// `job 3`
@@ -65,34 +67,48 @@ impl<J: Job> fmt::Display for Message<J> {
 }
 
 impl MapReduceEvent {
-    /// What the node did, in a few words. `None` if the messages of the same step say it already.
-    pub fn caption(&self) -> Option<String> {
-        Some(match self {
-            MapReduceEvent::Accepted { job, maps, reduces, .. } => {
+    /// Describes the event for diagrams, films, stories and traces.
+    pub fn describe(&self) -> Note {
+        use MapReduceEvent::*;
+        match self {
+            Accepted { job, maps, reduces, .. } => {
                 let end = |number: u32| if number == 1 { "" } else { "s" };
-                format!("takes {job}: {maps} map{}, {reduces} reduce{}", end(*maps), end(*reduces))
+                note!("takes {job}: {maps} map{}, {reduces} reduce{}", end(*maps), end(*reduces)).major()
             }
-            MapReduceEvent::SawCallAgain { .. } => "knows this job".into(),
-            MapReduceEvent::GaveUp { job } => format!("gives {job} up"),
-            MapReduceEvent::Refused { tasks } => format!("takes no job of {tasks} tasks"),
-            MapReduceEvent::Assigned { task, backup: true, .. } => format!("wants a backup of {task}"),
-            MapReduceEvent::Committed { task, attempt } => format!("COMMITS {task}, by {attempt}"),
-            MapReduceEvent::Finished { job } => format!("{job} IS OVER"),
-            MapReduceEvent::Killed { task, record, .. } => format!("{task} has a bad record {}", record.0),
-            MapReduceEvent::GaveWay { task, .. } => format!("{task} gives way to lost maps"),
-            MapReduceEvent::LostWorker { worker, attempts, maps } => {
-                format!("TAKES {worker} FOR DEAD: {attempts} attempts, {maps} completed maps")
+            SawCallAgain { .. } => note!("knows this job"),
+            GaveUp { job } => note!("gives {job} up"),
+            Refused { tasks } => note!("takes no job of {tasks} tasks"),
+            Assigned { task, worker, backup: true, .. } => note!("wants a backup of {task}")
+                .because(format!("somebody is slow, so {worker} gets it as well"))
+                .major(),
+            Assigned { task, worker, .. } => Note::fact(format!("{worker} gets {task}")).implied().detail(),
+            Committed { task, attempt } => note!("COMMITS {task}, by {attempt}").detail(),
+            Finished { job } => Note::fact(format!("{job} IS OVER")).major(),
+            Killed { task, record, .. } => Note::fact(format!("{task} has a bad record {}", record.0))
+                .because("it makes the task crash")
+                .major(),
+            GaveWay { task, .. } => Note::fact(format!("{task} gives way to lost maps"))
+                .because("what it has to read is lost")
+                .major(),
+            LostWorker { worker, attempts, maps } => {
+                let note =
+                    note!("TAKES {worker} FOR DEAD: {attempts} attempts, {maps} completed maps").major();
+                if *maps > 0 { note.because("their output is lost, so they run again") } else { note }
             }
-            MapReduceEvent::FencedOff { attempt, .. } => format!("does not wait for {attempt}"),
-            MapReduceEvent::OutOfAttempts => "has no number left".into(),
-            MapReduceEvent::HasRead { .. } => "has all regions".into(),
-            MapReduceEvent::Crashed { record, .. } => format!("dies of record {}", record.0),
-            MapReduceEvent::Forgot { attempts } => format!("deletes the regions of {attempts} attempts"),
-            MapReduceEvent::IgnoredNonsense { .. } => "ignores it".into(),
-            MapReduceEvent::Assigned { .. }
-            | MapReduceEvent::Booted { .. }
-            | MapReduceEvent::Began { .. }
-            | MapReduceEvent::Done { .. } => return None,
-        })
+            FencedOff { attempt, worker } => note!("does not wait for {attempt}")
+                .because(format!("{worker} says how it ended, which has no effect"))
+                .major(),
+            OutOfAttempts => note!("has no number left"),
+            HasRead { .. } => note!("has all regions"),
+            Crashed { record, .. } => note!("dies of record {}", record.0),
+            Forgot { attempts } => note!("deletes the regions of {attempts} attempts"),
+            IgnoredNonsense { .. } => note!("ignores it"),
+            Booted { .. } | Began { .. } | Done { .. } => Note::silent(),
+        }
+    }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
+    pub fn caption(&self) -> Option<String> {
+        self.describe().caption()
     }
 }

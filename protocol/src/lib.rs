@@ -91,6 +91,9 @@ pub use durable::{Durable, Garbage, Stable};
 mod node;
 pub use node::{Event, Message, Node};
 
+pub mod note;
+pub use note::Note;
+
 mod algorithm;
 pub use algorithm::{Algorithm, ConfigOf, has_place};
 

@@ -4,7 +4,10 @@ use std::{
     fmt::{self, Write},
 };
 
-use synod_protocol::{ClientId, Effect, Message as _, Node, NodeId, Step};
+use synod_protocol::{
+    ClientId, Effect, Message as _, Node, NodeId, Note, Step,
+    note::{Reply, RoleChange, Term},
+};
 
 /// One trace: all that follows from one cause.
 ///
@@ -65,6 +68,11 @@ impl Story {
     /// What a node does all the time: `heartbeats term=3 n2`.
     pub fn background(home: NodeId, title: impl Into<String>) -> Story {
         Story::new(Home::Node(home), title.into(), Sort::Background)
+    }
+
+    /// The heartbeats of a node in one term, ballot or epoch. The story of a leader's election links to them.
+    pub fn heartbeats(node: NodeId, unit: &str, number: &dyn fmt::Display) -> Story {
+        Story::background(node, format!("heartbeats {unit}={number} {node}"))
     }
 
     /// All tries of a client's call. It begins when the client asks.
@@ -145,6 +153,15 @@ impl Verdict {
         Verdict { text: what.into(), yes: None, about: None }
     }
 
+    /// Returns the answer that a note gives. A row has little room, so a reason loses its leading "it".
+    pub fn of(note: Note) -> Option<Verdict> {
+        Some(match note.reply? {
+            Reply::Yes => Verdict::yes(),
+            Reply::No(why) => Verdict::no(why.strip_prefix("it ").unwrap_or(&why)),
+            Reply::Other(what) => Verdict::says(what),
+        })
+    }
+
     /// The reason is another story, to which the row is linked: the call that holds a lock.
     pub fn because_of(self, story: Story) -> Verdict {
         Verdict { about: Some(story), ..self }
@@ -165,6 +182,24 @@ pub enum Turn {
     Resigns { why: &'static str },
     /// It went down. Narrators need not tell this.
     GoesDown { how: &'static str },
+}
+
+impl Turn {
+    fn of(node: NodeId, note: Note) -> Option<Turn> {
+        Some(match note.role? {
+            RoleChange::Asks { question, term } => {
+                Turn::Asks { question, election: term.map(|it| it.to_string()) }
+            }
+            // The leading zero makes a list of traces sort by term.
+            RoleChange::Leads(Term { unit, number }) => Turn::Leads {
+                term: format!("{unit} {number:0>2}"),
+                reign: Some(Story::heartbeats(node, unit, &number)),
+            },
+            RoleChange::Misses(leader) => Turn::Misses { leader },
+            RoleChange::Resigns { why } => Turn::Resigns { why },
+            _ => return None,
+        })
+    }
 }
 
 /// Something that takes longer than a question and its answer, and so has a row of its own: an attempt at a part of a job, a server
@@ -244,17 +279,22 @@ pub trait Narrator<N: Node> {
         Some(message.kind())
     }
 
+    /// Describes an event. By default, [`verdict`](Narrator::verdict) and [`turn`](Narrator::turn) follow from this note.
+    fn describe(&self, event: &N::Event) -> Note {
+        let _ = event;
+        Note::default()
+    }
+
     /// What this event of a node says to the question that it is handling. If a timer brought it about, this is what the node does
     /// of its own accord: `takes over`.
     fn verdict(&mut self, node: NodeId, event: &N::Event) -> Option<Verdict> {
-        let _ = (node, event);
-        None
+        let _ = node;
+        Verdict::of(self.describe(event))
     }
 
     /// What this event means for who leads.
     fn turn(&mut self, node: NodeId, event: &N::Event) -> Option<Turn> {
-        let _ = (node, event);
-        None
+        Turn::of(node, self.describe(event))
     }
 
     /// The leader that a node with this view follows or is. The election of a real node begins when that leader was last heard.
@@ -322,6 +362,9 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     }
     fn question(&self, message: &N::Message) -> Option<&'static str> {
         (**self).question(message)
+    }
+    fn describe(&self, event: &N::Event) -> Note {
+        (**self).describe(event)
     }
     fn verdict(&mut self, node: NodeId, event: &N::Event) -> Option<Verdict> {
         (**self).verdict(node, event)

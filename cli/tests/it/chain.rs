@@ -11,7 +11,7 @@ fn every_place_of_a_chain_is_lost_and_made_up_for() {
     let output = synod(&here, &run);
     let text = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "{text}{}", stderr(&output));
-    for said in ["epoch 2 is n2 → n3 → n4", "lets n1 join", "has handed over to n1", "a new tail:"] {
+    for said in ["epoch 2 is n2 → n3 → n4", "lets n1 join", "hands over to n1", "it has a new tail"] {
         assert!(text.contains(said), "{said:?} is not in\n{text}");
     }
 }

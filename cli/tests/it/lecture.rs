@@ -26,7 +26,10 @@ fn the_stories_of_the_quorums_tell_their_ideas() {
     let stale =
         "dynamo --seed 1 --ops 400 --faults partition --set node.read_quorum=1 --set node.write_quorum=1 -v";
     for (line, told) in [
-        ("abd --lecture", &["only n1 has stored it", "WRITES IT BACK", "although n1 is down"][..]),
+        (
+            "abd --lecture",
+            &["only n1 has stored it", "finds the unfinished write of c1", "although n1 is down"][..],
+        ),
         ("dynamo --lecture", &["the homes of x are", "stay as siblings", "and so replaces them", " 0 stale"]),
         (stale, &["answers a STALE get"]),
     ] {
@@ -103,7 +106,7 @@ fn in_the_lecture_on_3pc_the_participants_commit_without_the_coordinator() {
             "n3 pre-commits c1.1",
             "n1 pre-commits c1.1",
             "n2 crashed",
-            "n1 misses the coordinator, TAKES OVER c1.1",
+            "n1 TAKES OVER c1.1: it misses the coordinator",
             "n3 tells n1 how far it is: c1.1 pre-committed",
             "n1 COMMITS c1.1 without the coordinator",
             "n3 learns that c1.1 is committed",

@@ -18,13 +18,13 @@ fn raft_tells_pre_votes_from_votes_and_who_waited() {
     let mut asks_for = BTreeMap::new();
     for line in text.lines() {
         match line.split_whitespace().collect::<Vec<_>>()[..] {
-            [_, node, "became", "pre", "candidate", ..] => drop(asks_for.insert(node, "pre")),
-            [_, node, "became", "candidate", ..] => drop(asks_for.insert(node, "vote")),
-            [_, node, "got", what @ ("pre" | "vote"), ..] => assert_eq!(asks_for[node], what, "{line}"),
+            [_, node, "asks", "who", "would", "vote"] => drop(asks_for.insert(node, "pre-vote")),
+            [_, node, "stands", "in", "term", _] => drop(asks_for.insert(node, "vote")),
+            [_, node, "gets", "the", what, "of", _] => assert_eq!(asks_for[node], what, "{line}"),
             _ => {}
         }
     }
-    assert!(text.contains("got pre vote") && text.contains("got vote"), "{text}");
+    assert!(text.contains("gets the pre-vote") && text.contains("gets the vote"), "{text}");
     let waits = text.lines().filter(|line| line.starts_with("longest wait "));
     let waits: Vec<&str> = waits.collect();
     assert!(
@@ -37,7 +37,7 @@ fn raft_tells_pre_votes_from_votes_and_who_waited() {
 #[test]
 fn three_phase_commit_tells_how_transactions_ended() {
     let text = told("story-3pc", "run 3pc --seed 2 --faults partition,loss,delay --ops 300 --sim-time 8s");
-    let begun = text.lines().filter_map(|line| Some(line.split_once(" takes over ")?.1));
+    let begun = text.lines().filter_map(|line| line.split_once(" takes over ")?.1.split(':').next());
     let begun: Vec<&str> = begun.collect();
     assert!(!begun.is_empty() && !text.contains("more lines"), "{text}");
     for txn in begun {
@@ -86,7 +86,7 @@ fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
     let short = "--seed 1 --ops 300 --sim-time 6s";
     let craq = told("story-craq", &format!("run craq {short}"));
     let said =
-        ["(a clean read)", "(a dirty read): it asks the tail", "the tail, tells", "which may still be lost"];
+        ["(a clean read)", "(a dirty read): it asks the tail", "the tail tells", "which may still be lost"];
     for said in said {
         assert!(craq.contains(said), "{said:?} is not in\n{craq}");
     }
@@ -125,7 +125,9 @@ fn what_a_person_asks_for_is_not_overruled_by_what_is_usual() {
 #[test]
 fn the_worst_moment_to_lose_a_coordinator_tells_the_protocols_apart() {
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/worst-moment.toml");
-    for (name, expected) in [("2pc", " is in doubt about c1.1, and asks"), ("3pc", " takes over c1.1")] {
+    for (name, expected) in
+        [("2pc", " in doubt about c1.1: it may not decide alone"), ("3pc", " takes over c1.1")]
+    {
         let line = format!("run {name} --seed 1 --clients 1 --ops 6 --scenario {scenario}");
         let text = told(&format!("story-worst-{name}"), &line);
         assert!(text.contains(expected), "{text}");

@@ -3,22 +3,25 @@ use std::{fmt, mem};
 
 use serde_json::Value as Json;
 pub use synod_film::{Cell, InSnapshot, Look, MOST_CELLS, Rank, Role, Row, Status};
-use synod_film::{Film, Interpretation, Interpreter, Moment};
-use synod_protocol::{Effect, Node, NodeId, Place, Step, What};
+use synod_film::{Film, Interpretation, Interpreter, Moment, shows_role};
+use synod_protocol::{Effect, Node, NodeId, Note, Place, Step, What};
 use synod_simulator::from_json;
 use synod_telemetry::trace_file::Header;
 
-pub use crate::presentation::{Captions, Holds, Plain, Roles};
+pub use crate::presentation::{Captions, Described, Holds, Roles};
 use crate::{
     conform::{Conforms, Done},
     counterexample::Counterexample,
     simulated::Simulated,
     stage::GoOn,
     subject::Subject,
+    summary::Leaders,
 };
 
 mod replicas;
 use replicas::Replicas;
+#[cfg(test)]
+mod tests;
 
 /// A caption tells of so many events of a step at most.
 const MOST_CAPTIONS: usize = 3;
@@ -33,6 +36,8 @@ struct Spec<N: Node> {
 struct Typed<A: Simulated> {
     roles: Option<Box<dyn Roles<A::Node>>>,
     captions: Option<Box<dyn Captions<A::Node>>>,
+    /// This gives the roles of an algorithm that has no [`Roles`], and the captions of one that has no [`Captions`].
+    leaders: Leaders,
     /// `None`: there is no spec.
     spec: Option<Spec<A::Node>>,
     /// What was seen of each node last.
@@ -68,13 +73,10 @@ pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<
 impl<A: Simulated> Interpreter for Typed<A> {
     fn step(&mut self, line: &[u8]) -> Interpretation {
         (self.caption, self.rows, self.snapshots) = (None, Vec::new(), Vec::new());
-        let value = serde_json::from_slice::<Json>(line);
-        let Ok(step) = value.and_then(|value| from_json::<Step<'static, A::Node>>(&value)) else {
-            return Interpretation::default();
-        };
+        let Ok(json) = serde_json::from_slice::<Json>(line) else { return Interpretation::default() };
+        let Ok(step) = from_json::<Step<'static, A::Node>>(&json) else { return Interpretation::default() };
         let Place::Node(id) = step.place else { return Interpretation::default() };
         let (actions, renamed) = (self.actions(id, &step), A::renamed(&step.what));
-        let role = self.roles.as_mut().and_then(|roles| roles.role(id, &step));
         if let Some(replicas) = &mut self.replicas {
             self.rows = replicas.step(id, &step);
         }
@@ -83,16 +85,25 @@ impl<A: Simulated> Interpreter for Typed<A> {
             self.snapshots = captions.snapshots(&step);
             self.opens_lecture = captions.opens_lecture(&step);
         }
+        self.leaders.watch(&step);
         let mut captions = Vec::new();
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
+                let note = A::describe(event);
+                let is_described = note != Note::default();
+                let described = self.leaders.caption(step.at, id, note);
                 captions.extend(match &mut self.captions {
                     Some(captions) => captions.event(id, &step, event),
+                    None if is_described => described,
                     None => A::caption(event),
                 });
             }
         }
         self.caption = joined(captions);
+        let role = match &mut self.roles {
+            Some(roles) => roles.role(id, &step),
+            None => self.leaders.role(id).filter(|_| !has_role_in_view(&json)),
+        };
         Interpretation { role, actions, renamed }
     }
 
@@ -131,6 +142,11 @@ impl<A: Simulated> Interpreter for Typed<A> {
     }
 }
 
+/// Says whether the view in this step shows a role. A view is exact even after steps that a trace leaves out, and events are not.
+fn has_role_in_view(step: &Json) -> bool {
+    ["handled", "booted"].into_iter().any(|what| shows_role(&step["what"][what]["view"]))
+}
+
 /// The captions of a step's events as one, which has room in a line or two.
 fn joined(mut captions: Vec<String>) -> Option<String> {
     captions.dedup();
@@ -153,6 +169,7 @@ impl<A: Simulated> Typed<A> {
         Typed {
             roles: A::roles(),
             captions: A::captions(),
+            leaders: Leaders::default(),
             spec,
             views: Vec::new(),
             replicas,

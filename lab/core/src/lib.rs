@@ -29,6 +29,7 @@ pub mod summary;
 #[deprecated(note = "renamed to `summary`")]
 pub mod chronicle;
 mod presentation;
+pub mod spans;
 pub mod lecture;
 pub mod key_value;
 mod simulated;

@@ -1,6 +1,8 @@
 //! The traits through which an algorithm says how a film (an HTML timeline) shows its nodes and events. `film` re-exports them.
 use synod_film::{InSnapshot, Look, Role, Row};
-use synod_protocol::{Node, NodeId, Step, What};
+use synod_protocol::{Node, NodeId, Note, Step, What};
+
+use crate::summary::Leaders;
 
 /// Says which role a node has, for the node's band in a film. An algorithm needs this only if the film cannot read the role from the
 /// state of the nodes.
@@ -78,20 +80,76 @@ pub trait Captions<N: Node> {
     }
 }
 
-/// Captions that need nothing but the event or the request itself.
-pub struct Plain<N: Node> {
-    /// Returns the caption of an event; `None` hides the event.
-    pub event: fn(&N::Event) -> Option<String>,
-    /// Formats a request as a person types it; `None` selects the default.
+/// Captions that follow from the notes of events.
+///
+/// ```
+/// # use synod_lab_core::{Simulated, film::{Captions, Described}};
+/// # fn captions<A: Simulated>() -> Option<Box<dyn Captions<A::Node>>> {
+/// Some(Box::new(Described::<A::Node> { request: |request| Some(A::ask(request)), ..Described::by(A::describe) }))
+/// # }
+/// ```
+pub struct Described<N: Node> {
+    /// Returns the note of an event.
+    pub describe: fn(&N::Event) -> Note,
+    /// Returns a better note for an event, if its whole step shows more than the event itself.
+    pub in_step: fn(&Step<'_, N>, &N::Event) -> Option<Note>,
+    /// Implements [`Captions::request`].
     pub request: fn(&N::Request) -> Option<String>,
+    /// Implements [`Captions::response`].
+    pub response: fn(&N::Response) -> Option<String>,
+    /// Implements [`Captions::message`].
+    pub message: fn(&N::Message) -> Option<(String, Look)>,
+    /// Implements [`Captions::snapshots`].
+    pub snapshots: fn(&Step<'_, N>) -> Vec<InSnapshot>,
+    /// Implements [`Captions::opens_lecture`].
+    pub opens_lecture: fn(&Step<'_, N>) -> bool,
+    /// Follows who leads, for the captions of leaders that resign.
+    pub leaders: Leaders,
 }
 
-impl<N: Node> Captions<N> for Plain<N> {
-    fn event(&mut self, _: NodeId, _: &Step<'_, N>, event: &N::Event) -> Option<String> {
-        (self.event)(event)
+impl<N: Node> Described<N> {
+    /// Returns captions that have words for events only.
+    pub fn by(describe: fn(&N::Event) -> Note) -> Self {
+        Described {
+            describe,
+            in_step: |_, _| None,
+            request: |_| None,
+            response: |_| None,
+            message: |_| None,
+            snapshots: |_| Vec::new(),
+            opens_lecture: |_| false,
+            leaders: Leaders::default(),
+        }
+    }
+}
+
+impl<N: Node> Captions<N> for Described<N> {
+    fn note(&mut self, _: NodeId, step: &Step<'_, N>) {
+        self.leaders.watch(step);
+    }
+
+    fn event(&mut self, id: NodeId, step: &Step<'_, N>, event: &N::Event) -> Option<String> {
+        let note = (self.in_step)(step, event).unwrap_or_else(|| (self.describe)(event));
+        self.leaders.caption(step.at, id, note)
     }
 
     fn request(&self, request: &N::Request) -> Option<String> {
         (self.request)(request)
+    }
+
+    fn response(&self, response: &N::Response) -> Option<String> {
+        (self.response)(response)
+    }
+
+    fn message(&self, message: &N::Message) -> Option<(String, Look)> {
+        (self.message)(message)
+    }
+
+    fn snapshots(&self, step: &Step<'_, N>) -> Vec<InSnapshot> {
+        (self.snapshots)(step)
+    }
+
+    fn opens_lecture(&self, step: &Step<'_, N>) -> bool {
+        (self.opens_lecture)(step)
     }
 }

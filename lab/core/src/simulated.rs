@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::Value as Json;
-use synod_protocol::{Algorithm, ClientId, ConfigOf, Data, Event, Node, NodeId, What};
+use synod_protocol::{Algorithm, ClientId, ConfigOf, Data, Event, Node, NodeId, Note, What};
 use synod_simulator::{
     Disagreement, Draws, Fault, KnobError, Predicates, Repeat, Site, Sometimes, Tolerance, from_json,
 };
@@ -15,7 +15,8 @@ use crate::{
     load::{Load, Words},
     presentation::{Captions, Holds, Roles},
     promise::Promise,
-    summary::{Summary, Untold},
+    spans::Services,
+    summary::{Described, Summary},
 };
 
 mod invariants;
@@ -51,7 +52,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`is_whole`](Self::is_whole) |
 /// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
 /// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE) |
-/// | Text in diagrams and reports | [`label`](Self::label), [`caption`](Self::caption), [`ask`](Self::ask), [`say`](Self::say), [`summary`](Self::summary) |
+/// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`ask`](Self::ask), [`say`](Self::say), [`summary`](Self::summary) |
 /// | Films (HTML timelines), the stage (debugger) and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`narrator`](Self::narrator) |
 pub trait Simulated: Algorithm {
     /// What a client asks in its `nth` call; the first one is 1. Equal arguments and draws give equal requests. A client that gives
@@ -245,9 +246,32 @@ pub trait Simulated: Algorithm {
         format!("{message:?}")
     }
 
-    /// An event in a few words, for diagrams; `None` if nobody needs to read it.
+    /// Describes an event: its text, its reason, its importance, and what it means for who leads. Diagrams, the captions and roles of
+    /// a film, the story of a run and the rows of its traces all follow from this note. By default, diagrams and films spell out the
+    /// name and the fields of the event, and the story leaves it out.
+    ///
+    /// ```
+    /// # use synod_lab_core::protocol::{NodeId, Note, note};
+    /// # enum Event { Stood(u64), Refused { candidate: NodeId, voted: NodeId }, Won(u64), Beat }
+    /// fn describe(event: &Event) -> Note {
+    ///     match event {
+    ///         Event::Stood(term) => note!("stands in term {term}").stands("vote", "term", term).detail(),
+    ///         Event::Refused { candidate, voted } => note!("refuses {candidate}").refuses(format!("it voted for {voted}")),
+    ///         Event::Won(term) => note!("LEADS TERM {term}").leads("term", term).major(),
+    ///         Event::Beat => Note::silent(),
+    ///     }
+    /// }
+    /// ```
+    fn describe(event: &EventOf<Self>) -> Note {
+        let _ = event;
+        Note::default()
+    }
+
+    /// Overrides the caption of an event in diagrams, and in films if the event has no [description](Simulated::describe). `None`: nobody
+    /// needs to read it.
     fn caption(event: &EventOf<Self>) -> Option<String> {
-        Some(in_words(event))
+        let note = Self::describe(event);
+        if note == Note::default() { Some(in_words(event)) } else { note.caption() }
     }
 
     /// A request in a few words.
@@ -260,13 +284,14 @@ pub trait Simulated: Algorithm {
         format!("{response:?}")
     }
 
-    /// Words for the film and the stage, which have room for reasons. By default, they use [`caption`](Simulated::caption).
+    /// Overrides the words of the film and the stage. [`Described`](crate::film::Described) keeps the captions of events, and adds words
+    /// for requests, responses and messages.
     fn captions() -> Option<Box<dyn Captions<Self::Node>>> {
         None
     }
 
     /// Says which role each node has, for the film of a run. By default, the film looks for a role and a term in what
-    /// [`Node::view`] shows.
+    /// [`Node::view`] shows. If the view has no role, the film shows the candidates and leaders that [`describe`](Simulated::describe) names.
     fn roles() -> Option<Box<dyn Roles<Self::Node>>> {
         None
     }
@@ -302,7 +327,8 @@ pub trait Simulated: Algorithm {
         &[]
     }
 
-    /// Tells people what happened in a run, beside faults and crashes.
+    /// Tells people what happened in a run, beside faults and crashes. By default, it tells the events that
+    /// [`describe`](Simulated::describe) calls important. Override this for totals, and for lines that depend on earlier events.
     fn summary() -> Box<dyn Summary<Self::Node>> {
         #[allow(deprecated, reason = "an algorithm may still override the old name")]
         Self::chronicle()
@@ -312,27 +338,17 @@ pub trait Simulated: Algorithm {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `summary`")]
     fn chronicle() -> Box<dyn Summary<Self::Node>> {
-        Box::new(Untold)
+        Box::new(Described::by(Self::describe))
     }
 
-    /// Says which steps and messages make one trace in Jaeger.
+    /// Says which steps and messages make one trace in Jaeger. A narrator of your own passes the notes on in [`Narrator::describe`].
     fn narrator() -> Box<dyn Narrator<Self::Node>> {
-        Box::new(Services(Self::NAME))
+        Box::new(Services { algorithm: Self::NAME, describe: Self::describe })
     }
 
     /// What `synod run NAME` shows: a run with something to tell.
     fn usual() -> Usual {
         Usual::default()
-    }
-}
-
-/// The narrator of algorithms that have none of their own: it makes a trace for each call, each timer that fires, and each life of
-/// a node.
-struct Services(&'static str);
-
-impl<N: Node> Narrator<N> for Services {
-    fn service(&self, node: NodeId) -> String {
-        format!("{}-{node}", self.0)
     }
 }
 

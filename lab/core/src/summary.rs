@@ -1,10 +1,13 @@
 //! The story of a run, as a person would tell it.
+mod leaders;
 mod waits;
 
 use std::{borrow::Cow, collections::VecDeque};
 
 use serde_json::{Map, Value};
-use synod_protocol::{Effect, Node, NodeId, Nodes, Observer, Place, Step, Time, Violation, What};
+use synod_protocol::{
+    Effect, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation, What, note::Importance,
+};
 
 /// Picks from the steps of an algorithm what a person should read.
 pub trait Summary<N: Node> {
@@ -34,6 +37,7 @@ pub trait Summary<N: Node> {
 
 #[doc(hidden)]
 pub use Summary as Chronicle;
+pub use leaders::{Elected, Leaders};
 pub use waits::Waits;
 
 /// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
@@ -42,7 +46,30 @@ pub use waits::Waits;
 #[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
 pub const Chronicle: () = ();
 
-/// The summary of an algorithm that has none: a run's story is then of faults, crashes and restarts.
+/// The default summary, which tells the events that their notes call important.
+pub(crate) struct Described<N: Node> {
+    describe: fn(&N::Event) -> Note,
+    leaders: Leaders,
+}
+
+impl<N: Node> Described<N> {
+    pub(crate) fn by(describe: fn(&N::Event) -> Note) -> Self {
+        Described { describe, leaders: Leaders::default() }
+    }
+}
+
+impl<N: Node> Summary<N> for Described<N> {
+    fn tell(&mut self, at: Time, node: NodeId, event: &N::Event) -> Option<Line> {
+        self.leaders.line(at, node, (self.describe)(event))
+    }
+
+    fn watch(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Option<Line> {
+        self.leaders.watch(step);
+        None
+    }
+}
+
+/// A summary that tells no event. The story of a run then has only faults, crashes and restarts.
 #[derive(Clone, Copy, Debug)]
 pub struct Untold;
 
@@ -64,6 +91,24 @@ pub struct Line {
 }
 
 impl Line {
+    /// Returns the line for the note of an event at this node, if the note is important enough for one.
+    pub fn of(node: NodeId, note: Note) -> Option<Line> {
+        if note.importance == Importance::Minor {
+            return None;
+        }
+        // Capitals make an event stand out among all others in a diagram, and a story has only events that stand out.
+        let stands_out =
+            |word: &str| !word.contains(char::is_lowercase) && word.matches(char::is_uppercase).count() > 1;
+        let mut text = if note.has_subject { String::new() } else { format!("{node} ") };
+        for word in note.explained()?.split_inclusive(' ') {
+            match stands_out(word) {
+                true => text += &word.to_lowercase(),
+                false => text += word,
+            }
+        }
+        Some(if note.importance == Importance::Major { Line::new(text) } else { Line::detail(text) })
+    }
+
     /// Creates a line for a notable event.
     pub fn new(text: impl Into<Cow<'static, str>>) -> Line {
         Line { text: text.into(), is_detail: false, is_moment: true }

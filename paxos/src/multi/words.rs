@@ -7,6 +7,8 @@ use alloc::{
 };
 use core::fmt;
 
+use synod_protocol::{Note, note};
+
 use synod_protocol::StateMachine;
 
 use super::{
@@ -104,41 +106,72 @@ impl fmt::Display for Objection {
 }
 
 impl MultiPaxosEvent {
-    /// What the server did, in a few words. `None` if the messages of the same step say it already.
-    pub fn caption(&self) -> Option<String> {
-        Some(match self {
-            MultiPaxosEvent::Prepared { ballot, .. } => format!("begins ballot {ballot}"),
-            MultiPaxosEvent::Promised { ballot, .. } => format!("promises {ballot}"),
-            MultiPaxosEvent::BecameLeader { ballot, .. } => format!("LEADS BALLOT {ballot}"),
-            MultiPaxosEvent::Proposed { first, last, .. } if first == last => {
-                format!("proposes for slot {first}")
+    /// Describes the event for diagrams, films, stories and traces.
+    pub fn describe(&self) -> Note {
+        use MultiPaxosEvent::*;
+        match self {
+            Prepared { ballot, .. } => {
+                note!("begins ballot {ballot}").detail().stands("promise", "ballot", ballot)
             }
-            MultiPaxosEvent::Proposed { first, last, .. } => format!("proposes for slots {first} to {last}"),
-            MultiPaxosEvent::Accepted { first, last, ballot } if last.0 > 0 => {
+            Promised { ballot, .. } => note!("promises {ballot}").agrees(),
+            GotPromise { ballot, acceptor } => Note::silent().gets_vote(*acceptor, ballot),
+            BecameLeader { ballot, recovered } => note!("LEADS BALLOT {ballot}")
+                .because(format!("slots up to {recovered} have a past"))
+                .major()
+                .leads("ballot", ballot),
+            Proposed { first, last, no_ops, .. } => {
+                let note = Note::new(match first == last {
+                    true => format!("proposes for slot {first}"),
+                    false => format!("proposes for slots {first} to {last}"),
+                });
+                if *no_ops > 0 { note.because("it fills holes with no-ops").detail() } else { note }
+            }
+            Accepted { last, .. } if last.0 == 0 => Note::silent().agrees(),
+            Accepted { first, last, ballot } => {
                 let slots = if first == last { format!("{first}") } else { format!("{first} to {last}") };
-                format!("votes for {slots} in {ballot}")
+                note!("votes for {slots} in {ballot}").agrees()
             }
-            MultiPaxosEvent::Chose { through, .. } => format!("CHOSEN up to {through}"),
-            MultiPaxosEvent::Learned { through, .. } => format!("learns up to {through}"),
-            MultiPaxosEvent::SteppedDown { ballot } => format!("gives up {ballot}"),
-            MultiPaxosEvent::LostLeader { leader } => format!("forgets {leader}"),
-            MultiPaxosEvent::LostQuorum { .. } => "hears no quorum".into(),
-            MultiPaxosEvent::Stalled { .. } => "has waited too long for disks".into(),
-            MultiPaxosEvent::Deferred { executed } => format!("executes the slots after {executed} later"),
-            MultiPaxosEvent::Refused { ballot, .. } => format!("refuses {ballot}"),
-            MultiPaxosEvent::AnsweredReads { reads, .. } => format!("answers {reads} reads"),
-            MultiPaxosEvent::SawCallAgain { client, .. } => format!("knows this call of {client}"),
-            MultiPaxosEvent::TookSnapshot { through, .. } => format!("snapshot of {through}"),
-            MultiPaxosEvent::Installed { through } => format!("INSTALLS SNAPSHOT of {through}"),
-            MultiPaxosEvent::Reconfigured { from, .. } => format!("OTHERS DECIDE from {from}"),
-            MultiPaxosEvent::OutOfBallots => "has no later ballot".into(),
-            MultiPaxosEvent::IgnoredVotes { after } => format!("leaves out votes after slot {after}"),
-            MultiPaxosEvent::IgnoredNonsense { .. } => "ignores it".into(),
-            MultiPaxosEvent::Accepted { .. }
-            | MultiPaxosEvent::GotPromise { .. }
-            | MultiPaxosEvent::WasRefused { .. }
-            | MultiPaxosEvent::SentHeartbeat { .. }
-            | MultiPaxosEvent::StartedRound { .. } => return None,
-        })
+            Chose { through, .. } => note!("CHOSEN up to {through}"),
+            Learned { through, .. } => note!("learns up to {through}"),
+            SteppedDown { ballot } => note!("gives up {ballot}")
+                .because("it is a follower from now on")
+                .detail()
+                .resigns("hears of a later ballot"),
+            LostLeader { leader } => note!("forgets {leader}").detail().misses(*leader),
+            LostQuorum { .. } => resignation("hears no quorum"),
+            Stalled { .. } => resignation("has waited too long for disks"),
+            Deferred { executed } => note!("executes the slots after {executed} later"),
+            Refused { ballot, why, .. } => {
+                let note = note!("refuses {ballot}");
+                match why.0 {
+                    Some(why @ Objection::Leased(_)) => note.refuses(why.to_string()),
+                    Some(why) => note.refuses(format!("it {why}")),
+                    None => note.answers("no"),
+                }
+            }
+            WasRefused { ballot, promised } => {
+                note!("hears that {promised} overrules its ballot {ballot}").implied().detail()
+            }
+            AnsweredReads { reads, .. } => note!("answers {reads} reads"),
+            SawCallAgain { client, .. } => note!("knows this call of {client}"),
+            TookSnapshot { through, .. } => note!("snapshot of {through}"),
+            Installed { through } => note!("INSTALLS SNAPSHOT of {through}").detail(),
+            Reconfigured { from, .. } => Note::fact(format!("OTHERS DECIDE from {from}"))
+                .because("the acceptors change at that slot")
+                .major(),
+            OutOfBallots => note!("has no later ballot"),
+            IgnoredVotes { after } => note!("leaves out votes after slot {after}"),
+            IgnoredNonsense { .. } => note!("ignores it"),
+            SentHeartbeat { .. } | StartedRound { .. } => Note::silent(),
+        }
     }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
+    pub fn caption(&self) -> Option<String> {
+        self.describe().caption()
+    }
+}
+
+fn resignation(why: &'static str) -> Note {
+    Note::new(why).major().resigns(why)
 }

@@ -1,6 +1,8 @@
 //! Messages and events in a few words, as diagrams of runs show them.
-use alloc::{format, string::String};
+use alloc::string::String;
 use core::fmt;
+
+use synod_protocol::{Note, note};
 
 use super::{PaxosEvent, PaxosMessage};
 
@@ -21,22 +23,43 @@ impl<V: fmt::Display> fmt::Display for PaxosMessage<V> {
 }
 
 impl PaxosEvent {
-    /// What the server did, in a few words. `None` if the messages of the same step say it already.
-    pub fn caption(&self) -> Option<String> {
-        Some(match self {
-            PaxosEvent::Prepared { ballot } => format!("begins ballot {ballot}"),
-            PaxosEvent::Promised { ballot, .. } => format!("promises {ballot}"),
-            PaxosEvent::Proposed { ballot, bound_by: None } => format!("proposes its own in {ballot}"),
-            PaxosEvent::Proposed { ballot, bound_by: Some(bound) } => {
-                format!("proposes in {ballot} what {bound} had")
+    /// Describes the event for diagrams, films, stories and traces.
+    pub fn describe(&self) -> Note {
+        use PaxosEvent::*;
+        match self {
+            Prepared { ballot } => {
+                note!("begins ballot {ballot}").major().stands("promise", "ballot", ballot)
             }
-            PaxosEvent::Accepted { ballot } => format!("votes in {ballot}"),
-            PaxosEvent::Learned { ballot } => format!("LEARNS from {ballot}"),
-            PaxosEvent::Refused { ballot, .. } => format!("refuses {ballot}"),
-            PaxosEvent::IgnoredNonsense { .. } => "ignores it".into(),
-            PaxosEvent::SawCallAgain { .. } => "has this call, and it said otherwise".into(),
-            PaxosEvent::OutOfBallots => "has no later ballot".into(),
-            PaxosEvent::GotPromise { .. } | PaxosEvent::WasRefused { .. } => return None,
-        })
+            Promised { ballot, .. } => note!("promises {ballot}").agrees(),
+            GotPromise { .. } => Note::silent(),
+            Proposed { ballot, bound_by } => {
+                let note = match bound_by {
+                    None => note!("proposes its own in {ballot}")
+                        .because("it heard of no vote, so it may propose any value"),
+                    Some(bound) => note!("proposes in {ballot} what {bound} had")
+                        .because("it heard of a vote, so it must propose that value"),
+                };
+                note.major().leads("ballot", ballot)
+            }
+            Accepted { ballot } => note!("votes in {ballot}").agrees(),
+            Learned { ballot } => note!("LEARNS from {ballot}").major(),
+            Refused { ballot, promised } => note!("refuses {ballot}").refuses(if promised > ballot {
+                "it promised a later ballot"
+            } else {
+                "it has answered it before"
+            }),
+            WasRefused { ballot, promised } => note!("hears that {promised} overrules its ballot {ballot}")
+                .implied()
+                .detail()
+                .resigns("hears of a later ballot"),
+            IgnoredNonsense { .. } => note!("ignores it"),
+            SawCallAgain { .. } => note!("has this call, and it said otherwise"),
+            OutOfBallots => note!("has no later ballot"),
+        }
+    }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
+    pub fn caption(&self) -> Option<String> {
+        self.describe().caption()
     }
 }

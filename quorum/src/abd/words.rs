@@ -2,6 +2,8 @@
 use alloc::{format, string::String};
 use core::fmt;
 
+use synod_protocol::{Note, note};
+
 use super::{AbdEvent, AbdMessage, Tag, Tagged};
 
 /// `2.c1`, and `0` for a register that was never written.
@@ -33,22 +35,32 @@ impl<V: fmt::Display> fmt::Display for AbdMessage<V> {
 }
 
 impl AbdEvent {
-    /// Says what the server did, in a few words. `None` if the messages of the same step say it already.
-    pub fn caption(&self) -> Option<String> {
-        Some(match self {
-            AbdEvent::Began { .. } => "asks a quorum for its tags".into(),
-            AbdEvent::Resumed { tag, .. } => format!("goes on with tag {tag}"),
-            AbdEvent::ChoseTag { tag, .. } => format!("writes under tag {tag}"),
-            AbdEvent::WritesBack { tag, .. } => format!("WRITES BACK {tag}"),
-            AbdEvent::Stored { tag, had, .. } if tag > had => format!("stores {tag}"),
-            AbdEvent::Stored { tag, had, .. } | AbdEvent::StoredOwn { tag, had, .. } if tag < had => {
-                format!("keeps {had}, which is newer")
+    /// Describes the event for diagrams, films, stories and traces.
+    pub fn describe(&self) -> Note {
+        use AbdEvent::*;
+        match self {
+            Began { .. } => note!("asks a quorum for its tags"),
+            Resumed { call, tag } => {
+                note!("goes on with tag {tag}").because(format!("it is asked for {call} again")).major()
             }
-            AbdEvent::Answered { tag, .. } => format!("answers: a quorum has {tag}"),
-            AbdEvent::SawCallAgain { call } => format!("has seen {call} before"),
-            AbdEvent::OutOfTags { .. } => "has no greater tag".into(),
-            AbdEvent::IgnoredNonsense { .. } => "ignores it".into(),
-            _ => return None,
-        })
+            Told { tag, .. } => Note::silent().answers(format!("has {tag}")),
+            ChoseTag { tag, .. } => note!("writes under tag {tag}").detail(),
+            WritesBack { tag, .. } => note!("WRITES BACK {tag}"),
+            Stored { tag, had, .. } if tag > had => note!("stores {tag}").agrees(),
+            Stored { tag, had, .. } | StoredOwn { tag, had, .. } => {
+                let note = if tag < had { note!("keeps {had}, which is newer") } else { Note::silent() };
+                if matches!(self, Stored { .. }) { note.answers(format!("has {had} already")) } else { note }
+            }
+            Answered { tag, .. } => note!("answers: a quorum has {tag}"),
+            SawCallAgain { call } => note!("has seen {call} before"),
+            OutOfTags { .. } => note!("has no greater tag"),
+            IgnoredNonsense { .. } => note!("ignores it"),
+            _ => Note::silent(),
+        }
+    }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
+    pub fn caption(&self) -> Option<String> {
+        self.describe().caption()
     }
 }

@@ -6,6 +6,8 @@ use alloc::{
 };
 use core::fmt;
 
+use synod_protocol::{Note, note};
+
 use super::{Body, DynamoEvent, DynamoMessage, Refusal, Versions};
 
 impl fmt::Display for Refusal {
@@ -50,36 +52,58 @@ fn listed<V: fmt::Display + Clone>(versions: &Versions<V>) -> String {
 }
 
 impl DynamoEvent {
-    /// Says what the server did, in a few words, with keys called as `name` says. `None` if the messages of the same step say it already.
+    /// Describes the event for diagrams, films, stories and traces. Keys are called as `name` says.
+    pub fn describe(&self, name: fn(crate::Key) -> String) -> Note {
+        use DynamoEvent::*;
+        match *self {
+            Answered { key, siblings: 0, .. } => note!("finds no value of {}", name(key)),
+            Answered { key, siblings: siblings @ 2.., .. } => {
+                note!("finds {siblings} SIBLINGS of {}", name(key)).detail()
+            }
+            Repairs { key, home, .. } => note!("finds that {home} lags in {}", name(key)),
+            FoundHome { home, .. } => note!("is no home, and points to {home}"),
+            Wrote { key, is_delete, is_stand_in, .. } => {
+                let makes =
+                    format!("makes a {} of {}", if is_delete { "tombstone" } else { "version" }, name(key));
+                if is_stand_in {
+                    note!("hears no home, STANDS IN and {makes}").major()
+                } else {
+                    Note::new(makes)
+                }
+            }
+            Resumed { call } => note!("has made the version of {call} before"),
+            Stored { key, stands_in_for: Some(home), .. } => {
+                note!("STANDS IN for {home}: keeps a hint of {}", name(key))
+                    .answers(format!("stands in for {home}"))
+                    .detail()
+            }
+            Stored { .. } | Told { .. } | Counted { alive: 0 } => Note::silent().agrees(),
+            Acknowledged { stand_ins: 0, .. } => note!("has a quorum of homes"),
+            Acknowledged { call, .. } => {
+                note!("has a sloppy quorum").because(format!("it counts a stand-in for {call}")).detail()
+            }
+            Repaired { key, by } => note!("gets {} repaired by {by}", name(key)).agrees().detail(),
+            TookHint { key, from } => note!("takes {} from the stand-in {from}", name(key)).agrees(),
+            HandedOff { key, home } => note!("has HANDED {} OFF to {home}", name(key)).detail(),
+            TreesDiffer { with, .. } => note!("has another hash tree than {with}"),
+            BeganCensus { era, .. } => note!("begins era {era} with a census"),
+            Counted { .. } => note!("has had a value in this era")
+                .refuses("it has had a value")
+                .because("the tombstone must stay"),
+            EndedCensus { dead } => note!("has heard every server, and may collect {dead} of its tombstones")
+                .implied()
+                .major_if(dead > 0),
+            Forgot { key, .. } => note!("FORGETS the tombstone of {}", name(key)),
+            IgnoredOutdated { era, .. } => {
+                note!("takes nothing from era {era}").refuses("it is in a later era")
+            }
+            IgnoredNonsense { .. } => note!("ignores it"),
+            _ => Note::silent(),
+        }
+    }
+
+    /// Returns the caption for a diagram, or `None` if the messages of the same step say it already.
     pub fn caption(&self, name: fn(crate::Key) -> String) -> Option<String> {
-        Some(match *self {
-            DynamoEvent::Answered { key, siblings: 0, .. } => format!("finds no value of {}", name(key)),
-            DynamoEvent::Answered { key, siblings: siblings @ 2.., .. } => {
-                format!("finds {siblings} SIBLINGS of {}", name(key))
-            }
-            DynamoEvent::Repairs { key, home, .. } => format!("finds that {home} lags in {}", name(key)),
-            DynamoEvent::FoundHome { home, .. } => format!("is no home, and points to {home}"),
-            DynamoEvent::Wrote { key, is_delete, is_stand_in, .. } => {
-                let what = if is_delete { "tombstone" } else { "version" };
-                let why = if is_stand_in { "hears no home, STANDS IN and " } else { "" };
-                format!("{why}makes a {what} of {}", name(key))
-            }
-            DynamoEvent::Resumed { call } => format!("has made the version of {call} before"),
-            DynamoEvent::Stored { key, stands_in_for: Some(home), .. } => {
-                format!("STANDS IN for {home}: keeps a hint of {}", name(key))
-            }
-            DynamoEvent::Acknowledged { stand_ins: 0, .. } => "has a quorum of homes".into(),
-            DynamoEvent::Acknowledged { .. } => "has a sloppy quorum".into(),
-            DynamoEvent::Repaired { key, by } => format!("gets {} repaired by {by}", name(key)),
-            DynamoEvent::TookHint { key, from } => format!("takes {} from the stand-in {from}", name(key)),
-            DynamoEvent::HandedOff { key, home } => format!("has HANDED {} OFF to {home}", name(key)),
-            DynamoEvent::TreesDiffer { with, .. } => format!("has another hash tree than {with}"),
-            DynamoEvent::BeganCensus { era, .. } => format!("begins era {era} with a census"),
-            DynamoEvent::Counted { alive: 1.. } => "has had a value in this era".into(),
-            DynamoEvent::Forgot { key, .. } => format!("FORGETS the tombstone of {}", name(key)),
-            DynamoEvent::IgnoredOutdated { era, .. } => format!("takes nothing from era {era}"),
-            DynamoEvent::IgnoredNonsense { .. } => "ignores it".into(),
-            _ => return None,
-        })
+        self.describe(name).caption()
     }
 }

@@ -1,11 +1,11 @@
-//! The captions of films and of the stage: what a node does in a transaction, and why it may.
+//! The captions of films and of the stage, where a reason follows from the whole step or from earlier ones, and not from the event alone.
 use std::{collections::BTreeSet, fmt::Display};
 
-use synod_atomic_commit::{Ballot, CommitEvent, Decision, List, Response, Transaction, TxnId, Why};
-use synod_protocol::{ClientId, Effect, Input, Message as _, NodeId, Step, What};
+use synod_atomic_commit::{CommitEvent, Decision, List, Response, Transaction, TxnId, Why};
+use synod_protocol::{ClientId, Effect, Input, Message as _, NodeId, Note, Step, What, note};
 
-use super::{CommitProtocol, rows};
-use crate::film::Captions;
+use super::{Commit, CommitProtocol, rows};
+use crate::{Simulated, film::Captions};
 
 #[derive(Debug, Default)]
 pub(super) struct CommitCaptions {
@@ -37,7 +37,7 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
                 _ => {}
             }
         }
-        self.caption(event, &seen)
+        self.complete(Commit::<P>::describe(event), event, &seen).explained()
     }
 
     fn request(&self, transaction: &Transaction) -> Option<String> {
@@ -75,101 +75,59 @@ struct Seen<'a> {
 }
 
 impl CommitCaptions {
-    fn caption(&mut self, event: &CommitEvent, seen: &Seen<'_>) -> Option<String> {
+    fn complete(&mut self, note: Note, event: &CommitEvent, seen: &Seen<'_>) -> Note {
         use CommitEvent::*;
-        let has = |is_it: fn(&CommitEvent) -> bool| {
-            seen.events.iter().any(|it| is_it(it) && it.txn() == event.txn())
-        };
-        let decides = has(|it| matches!(it, Decided { .. }));
-        Some(match *event {
+        let decides = seen.events.iter().any(|it| matches!(it, Decided { .. }) && it.txn() == event.txn());
+        match *event {
             Began { txn, .. } if !self.calls.insert((txn.client, txn.number)) => {
-                format!("is asked again by {}, who has no answer yet, and begins {txn}", txn.client)
+                note.because(format!("{} has no answer yet, and asks again", txn.client))
             }
-            Began { txn, participants: 1 } => format!("begins {txn}, and asks its one participant to vote"),
-            Began { txn, participants } => {
-                format!("begins {txn}, and asks {participants} participants to vote")
-            }
-            Prepared { txn } => format!("votes yes on {txn}, and holds its locks until it knows the outcome"),
-            Refused { txn, holder: Some(holder) } => format!("votes no on {txn}: {holder} still has a lock"),
-            Refused { txn, holder: None } => format!("has not voted on {txn}, and will never vote yes"),
             // The caption of the decision tells of the vote or the outcome that led to it.
-            GotVote { .. } | Learned { .. } if decides => return None,
+            GotVote { .. } | Learned { .. } if decides => Note::silent(),
             GotVote { txn, from, yes } => {
-                format!("counts {} for {from} on {txn}", if yes { "yes" } else { "no" })
+                note!("counts {} for {from} on {txn}", if yes { "yes" } else { "no" })
             }
             Decided { txn, decision } => {
                 self.took_over.remove(&(seen.id, txn));
-                decided(txn, decision, seen)
+                decided(note, txn, decision, seen)
             }
+            // A node that took over concludes when the time for answers is over. Otherwise it was told.
             Learned { txn, decision } => {
-                // One who took over concludes when the time for answers is over. Otherwise it was told.
-                let is_alone = self.took_over.remove(&(seen.id, txn)) && seen.got.is_none();
-                match (is_alone, decision) {
-                    (true, Decision::Commit) => {
-                        format!("COMMITS {txn} without the coordinator: all who are up have pre-committed")
-                    }
-                    (true, Decision::Abort) => format!(
-                        "ABORTS {txn} without the coordinator: nobody who is up has pre-committed, so nobody has committed"
-                    ),
-                    (false, _) => format!("learns that {txn} is {}, and frees its locks", decision.in_past()),
+                match (self.took_over.remove(&(seen.id, txn)) && seen.got.is_none(), decision) {
+                    (true, Decision::Commit) => note!("COMMITS {txn} without the coordinator")
+                        .because("all who are up have pre-committed"),
+                    (true, Decision::Abort) => note!("ABORTS {txn} without the coordinator")
+                        .because("nobody who is up has pre-committed, so nobody has committed"),
+                    (false, _) => note.because("it frees its locks"),
                 }
             }
-            InDoubt { txn } if has(|it| matches!(it, StartedBallot { .. })) => {
-                format!("in doubt about {txn}")
-            }
-            InDoubt { txn } => format!("in doubt about {txn}: it may not decide alone, so it asks"),
-            Presumed { txn, to } if to == seen.id => format!("finds no decision on {txn}, which means abort"),
-            Presumed { txn, to } => format!("finds no decision on {txn}, which means abort, and tells {to}"),
             StartedPreCommit { txn } if self.took_over.contains(&(seen.id, txn)) => {
-                format!(
-                    "finds {txn} pre-committed: all voted yes, so it may commit once all who are up know that"
-                )
+                note.because("it finds a pre-commit, and may commit once all who are up know that")
             }
-            StartedPreCommit { txn } => {
-                format!("all voted yes on {txn}, and it tells them so before anybody commits")
-            }
-            PreCommitted { txn } => format!("pre-commits {txn}: it now knows that all voted yes"),
             TookOver { txn } => {
                 self.took_over.insert((seen.id, txn));
-                format!("misses the coordinator, TAKES OVER {txn}, and asks how far the others are")
+                note
             }
-            ToldState { to, .. } => format!("tells {to} how far it is: {}", seen.sent?),
-            StartedBallot { txn, ballot } => {
-                format!("BEGINS BALLOT {ballot} of {txn}: any majority can end it")
+            ToldState { to, .. } => seen.sent.map_or(note, |it| note!("tells {to} how far it is: {it}")),
+            SawCallAgain { .. } if seen.answers => {
+                note.because("it is asked again, and answers with the outcome")
             }
-            Proposed { txn, ballot } => {
-                format!(
-                    "proposes in ballot {ballot} of {txn} the votes that a majority reports, and no for any other"
-                )
-            }
-            // A later ballot proposes all votes at once, and the event names only the first.
-            Accepted { txn, ballot, .. } if ballot != Ballot::ZERO => {
-                format!("accepts the votes on {txn} in ballot {ballot}")
-            }
-            Accepted { txn, ballot, of } => format!("accepts the vote of {of} on {txn} in ballot {ballot}"),
-            Forgot { txn } => format!("closes {txn}: every participant has the outcome"),
-            SawCallAgain { txn } if seen.answers => {
-                format!("is asked for {txn} again, and answers with its outcome")
-            }
-            SawCallAgain { txn } => format!("is asked for {txn} again, and does not begin it twice"),
-            _ => return event.caption(),
-        })
+            _ => note,
+        }
     }
 }
 
-fn decided(txn: TxnId, decision: Decision, seen: &Seen<'_>) -> String {
-    let outcome = decision.in_past();
+fn decided(note: Note, txn: TxnId, decision: Decision, seen: &Seen<'_>) -> Note {
     if let Some((from, "State" | "Commit" | "Abort")) = seen.got {
-        return format!("learns from {from} that {txn} is {outcome}, and adopts that");
+        return note!("learns from {from} that {txn} is {}, and adopts that", decision.in_past());
     }
     let no = seen.events.iter().find_map(|event| match event {
         CommitEvent::GotVote { from, yes: false, .. } => Some(from),
         _ => None,
     });
-    let why = match (decision, no) {
-        (Decision::Commit, _) => "all voted yes".to_owned(),
-        (Decision::Abort, Some(from)) => format!("it counts no for {from}"),
-        (Decision::Abort, None) => "it has no yes from some participant".to_owned(),
-    };
-    format!("DECIDES that {txn} is {outcome}: {why}")
+    match (decision, no) {
+        (Decision::Commit, _) => note.because("all voted yes"),
+        (Decision::Abort, Some(from)) => note.because(format!("it counts no for {from}")),
+        (Decision::Abort, None) => note.because("it has no yes from some participant"),
+    }
 }

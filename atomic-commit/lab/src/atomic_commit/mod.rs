@@ -8,7 +8,7 @@
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
 //! | `roles.rs` | who coordinates, who has promised, and who waits, for films |
-//! | `captions.rs` | what a node does and why it may, for films and the stage |
+//! | `captions.rs` | the reasons that only a whole step shows, for films and the stage |
 //! | `rows.rs` | the votes that a node holds, for films and the stage, and what can be typed there |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //! | `scopes.rs` | what the model checker explores, and the invariants that it checks |
@@ -16,7 +16,7 @@
 use std::{marker::PhantomData, time::Duration};
 
 use synod_atomic_commit::{CommitEvent, Config, Response, Transaction, Watch};
-use synod_protocol::{Algorithm, ClientId, NodeId};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -153,8 +153,14 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         message.to_string()
     }
 
-    fn caption(event: &CommitEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &CommitEvent) -> Note {
+        match event {
+            // A participant that cannot block begins a ballot in the same step, and does not ask.
+            CommitEvent::InDoubt { .. } if !P::MAY_BLOCK => {
+                Note::new(event.caption().unwrap_or_default()).detail()
+            }
+            _ => event.describe(),
+        }
     }
 
     fn ask(transaction: &Transaction) -> String {

@@ -1,6 +1,6 @@
 //! Which trace in Jaeger the steps and messages of atomic commit belong to. There is a trace for each transaction: that of the
 //! call which asked for it.
-use synod_atomic_commit::{CommitEvent, Decision, Response, Transaction, TxnId, View};
+use synod_atomic_commit::{CommitEvent, Response, Transaction, TxnId, View};
 use synod_protocol::{Effect, NodeId};
 use synod_telemetry::{Milestone, Narrator, Story, Verdict};
 
@@ -49,27 +49,13 @@ impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
         N::answer(message)
     }
 
-    /// A participant that refuses waits for nobody: it says whose lock is in the way, and the client asks again. One that has
-    /// promised may have to wait: it asks, or takes over.
+    /// The row of a refusal links to the transaction whose lock is in the way.
     fn verdict(&mut self, _: NodeId, event: &CommitEvent) -> Option<Verdict> {
-        match event {
-            CommitEvent::Prepared { .. } | CommitEvent::Accepted { .. } | CommitEvent::Promised { .. } => {
-                Some(Verdict::yes())
-            }
-            CommitEvent::Refused { holder: Some(holder), .. } => {
-                Some(Verdict::no("another has the lock").because_of(story(*holder)))
-            }
-            CommitEvent::Refused { holder: None, .. } => Some(Verdict::says("refuses for good")),
-            CommitEvent::PreCommitted { .. } => Some(Verdict::yes()),
-            CommitEvent::Told { decision, .. } => Some(Verdict::says(decision.in_past())),
-            CommitEvent::Presumed { .. } => Some(Verdict::says("aborted: nobody knows of it")),
-            CommitEvent::InDoubt { .. } => Some(Verdict::says("in doubt, asks how it ended")),
-            CommitEvent::TookOver { .. } => Some(Verdict::says("takes over")),
-            CommitEvent::StartedBallot { .. } => Some(Verdict::says("begins a later ballot")),
-            CommitEvent::Decided { decision: Decision::Commit, .. } => Some(Verdict::says("decides: commit")),
-            CommitEvent::Decided { decision: Decision::Abort, .. } => Some(Verdict::says("decides: abort")),
-            _ => None,
-        }
+        let verdict = Verdict::of(event.describe())?;
+        Some(match event {
+            CommitEvent::Refused { holder: Some(holder), .. } => verdict.because_of(story(*holder)),
+            _ => verdict,
+        })
     }
 
     fn outcome(&self, response: &Response) -> &'static str {

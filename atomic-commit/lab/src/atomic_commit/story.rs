@@ -4,10 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 use synod_atomic_commit::{CommitEvent, Decision, TxnId};
-use synod_protocol::{NodeId, Nodes, Place, Step, Time, What};
+use synod_protocol::{NodeId, Nodes, Note, Place, Step, Time, What};
 
-use super::CommitProtocol;
-use crate::summary::{Line, Summary};
+use super::{Commit, CommitProtocol};
+use crate::{
+    Simulated,
+    summary::{Line, Summary},
+};
 
 /// Picks the events of transactions that did not go as usual, and counts what became of all.
 #[derive(Debug, Default)]
@@ -35,75 +38,7 @@ pub(super) struct CommitSummary {
 
 impl<N: CommitProtocol> Summary<N> for CommitSummary {
     fn tell(&mut self, _: Time, node: NodeId, event: &CommitEvent) -> Option<Line> {
-        let detail = |what: String| Some(Line::detail(format!("{node} {what}")));
-        match event {
-            CommitEvent::Began { txn, participants } => {
-                self.begun += 1;
-                self.led.entry(*txn).or_insert(node);
-                let many = if *participants == 1 { "" } else { "s" };
-                detail(format!("begins {txn}, with {participants} participant{many}"))
-            }
-            CommitEvent::Prepared { txn } => {
-                self.promised.insert((*txn, node));
-                None
-            }
-            CommitEvent::Refused { txn, holder } => {
-                self.refused += 1;
-                detail(match holder {
-                    Some(holder) => format!("refuses {txn}: {holder} has a lock"),
-                    None => format!("refuses {txn} for ever"),
-                })
-            }
-            CommitEvent::Decided { txn, decision } => {
-                let before = self.decided.insert(*txn, *decision);
-                let told = self.ended(node, *txn, *decision, before);
-                // A participant also learns the decision, and that is told.
-                let is_participant = self.promised.contains(&(*txn, node));
-                let ending =
-                    if told.is_some() || !is_participant { self.ending(node, *txn, *decision) } else { None };
-                let decides = || detail(format!("decides that {txn} {}", decision.in_past()));
-                told.or(ending).or_else(decides)
-            }
-            CommitEvent::Learned { txn, decision } => {
-                self.decided.insert(*txn, *decision);
-                self.promised.remove(&(*txn, node));
-                let was_in_doubt = self.doubts.remove(&(node, *txn));
-                let text =
-                    format!("{node} learns that {txn}, of which it was in doubt, {}", decision.in_past());
-                let ending = self.ending(node, *txn, *decision);
-                let told = if was_in_doubt && N::MAY_BLOCK { Some(Line::new(text)) } else { ending };
-                match (self.locks_are_free(*txn), told) {
-                    (Some(free), Some(told)) => Some(Line::new(format!("{}; {}", told.text, free.text))),
-                    (free, told) => {
-                        free.or(told).or_else(|| detail(format!("learns that {txn} {}", decision.in_past())))
-                    }
-                }
-            }
-            CommitEvent::InDoubt { txn } => {
-                let is_new = self.doubts.insert((node, *txn));
-                let text = format!("{node} is in doubt about {txn}, and asks");
-                if !is_new || !N::MAY_BLOCK {
-                    return Some(Line::detail(text));
-                }
-                self.untold.insert((*txn, node), format!("of which {node} was in doubt"));
-                Some(Line::new(text))
-            }
-            CommitEvent::Presumed { txn, to } => {
-                self.presumed += 1;
-                Some(Line::detail(format!("{node} knows nothing of {txn}: {to} is told that it aborted")))
-            }
-            CommitEvent::TookOver { txn } => {
-                self.taken_over += 1;
-                self.untold.insert((*txn, node), format!("which {node} took over"));
-                Some(Line::new(format!("{node} takes over {txn}")))
-            }
-            // Impatient nodes begin ballots often, and mostly no leader was lost: so this is a detail.
-            CommitEvent::StartedBallot { txn, ballot } => {
-                self.taken_over += 1;
-                Some(Line::detail(format!("{node} begins ballot {ballot} for {txn}")))
-            }
-            _ => None,
-        }
+        self.line(node, event, Commit::<N>::describe(event), N::MAY_BLOCK)
     }
 
     fn watch(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Option<Line> {
@@ -158,6 +93,51 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
 }
 
 impl CommitSummary {
+    fn line(&mut self, node: NodeId, event: &CommitEvent, mut note: Note, may_block: bool) -> Option<Line> {
+        match *event {
+            CommitEvent::Began { txn, .. } => {
+                self.begun += 1;
+                self.led.entry(txn).or_insert(node);
+            }
+            CommitEvent::Prepared { txn } => {
+                self.promised.insert((txn, node));
+            }
+            CommitEvent::Refused { .. } => self.refused += 1,
+            CommitEvent::Decided { txn, decision } => {
+                let before = self.decided.insert(txn, decision);
+                let told = self.ended(node, txn, decision, before);
+                // A participant also learns the decision, and that is told.
+                let is_participant = self.promised.contains(&(txn, node));
+                let ending =
+                    if told.is_some() || !is_participant { self.ending(node, txn, decision) } else { None };
+                return told.or(ending).or_else(|| Line::of(node, note));
+            }
+            CommitEvent::Learned { txn, decision } => {
+                self.decided.insert(txn, decision);
+                self.promised.remove(&(txn, node));
+                let was_blocked = self.doubts.remove(&(node, txn)) && may_block;
+                let ending = self.ending(node, txn, decision);
+                let told = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
+                return match (self.locks_are_free(txn), told) {
+                    (Some(free), Some(told)) => Some(Line::new(format!("{}; {}", told.text, free.text))),
+                    (free, told) => free.or(told).or_else(|| Line::of(node, note)),
+                };
+            }
+            CommitEvent::InDoubt { txn } => match self.doubts.insert((node, txn)) && may_block {
+                true => drop(self.untold.insert((txn, node), format!("of which {node} was in doubt"))),
+                false => note = note.detail(),
+            },
+            CommitEvent::Presumed { .. } => self.presumed += 1,
+            CommitEvent::TookOver { txn } => {
+                self.taken_over += 1;
+                self.untold.insert((txn, node), format!("which {node} took over"));
+            }
+            CommitEvent::StartedBallot { .. } => self.taken_over += 1,
+            _ => {}
+        }
+        Line::of(node, note)
+    }
+
     /// The line for a decision, if the node that had begun the transaction is down.
     fn ended(
         &mut self,

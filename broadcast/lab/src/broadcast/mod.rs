@@ -11,7 +11,7 @@
 use std::time::Duration;
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Dot, Guarantee, View, Watch};
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
 use synod_simulator::{Disagreement, Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -129,8 +129,10 @@ impl Simulated for Broadcast {
         }
     }
 
-    fn caption(event: &BroadcastEvent) -> Option<String> {
-        Some(event.caption())
+    fn describe(event: &BroadcastEvent) -> Note {
+        let note = Note::new(event.caption());
+        // The story tells of a waiting message where it knows what the message waits for.
+        if matches!(event, BroadcastEvent::Waits { .. }) { note } else { note.detail() }
     }
 
     fn ask(_: &u64) -> String {

@@ -3,8 +3,11 @@ use serde_json::{Map, Value, json};
 use synod_broadcast::{BroadcastEvent, Dot, Early, Watch};
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Time};
 
-use super::BroadcastNode;
-use crate::summary::{Line, Summary};
+use super::{Broadcast, BroadcastNode};
+use crate::{
+    Simulated,
+    summary::{Line, Summary},
+};
 
 /// Picks what came out of order, and counts the rest.
 #[derive(Debug, Default)]
@@ -35,24 +38,12 @@ fn message(name: Dot) -> String {
 impl Summary<BroadcastNode> for BroadcastSummary {
     fn tell(&mut self, _: Time, node: NodeId, event: &BroadcastEvent) -> Option<Line> {
         match event {
-            BroadcastEvent::Sent { message: name } => {
-                self.sent += 1;
-                Some(Line::detail(format!("{node} sends {}", message(*name))))
-            }
-            BroadcastEvent::Delivered { message: name } => {
-                self.delivered += 1;
-                Some(Line::detail(format!("{node} delivers {}", message(*name))))
-            }
-            BroadcastEvent::PassedOn { to, messages } => {
-                self.passed_on += messages;
-                Some(Line::detail(format!("{node} passes {messages} messages on to {to}")))
-            }
-            // `watch` tells of it, where it is known what the message waits for.
-            BroadcastEvent::Waits { .. } => None,
-            BroadcastEvent::Refused { from, why } => {
-                Some(Line::detail(format!("{node} refuses what {from} said: {why}")))
-            }
+            BroadcastEvent::Sent { .. } => self.sent += 1,
+            BroadcastEvent::Delivered { .. } => self.delivered += 1,
+            BroadcastEvent::PassedOn { messages, .. } => self.passed_on += messages,
+            _ => {}
         }
+        Line::of(node, Broadcast::describe(event))
     }
 
     fn watch(&mut self, step: &Step<'_, BroadcastNode>, nodes: Nodes<'_, BroadcastNode>) -> Option<Line> {

@@ -18,14 +18,14 @@ use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, ChainMessage, Config, Reads, RoleName, Watch};
 use synod_kv::{Command, Store};
-use synod_protocol::{Algorithm, ClientId, NodeId, Quorum, StateMachine, has_place};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, Quorum, StateMachine, has_place};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
     ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    film::{Captions, Holds, Plain},
+    film::{Captions, Described, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -214,8 +214,8 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         message.to_string()
     }
 
-    fn caption(event: &ChainEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &ChainEvent) -> Note {
+        event.describe()
     }
 
     fn ask(command: &Command) -> String {
@@ -223,9 +223,9 @@ impl<R: Answered> Simulated for ChainReplication<R> {
     }
 
     fn captions() -> Option<Box<dyn Captions<ChainNode>>> {
-        Some(Box::new(Plain {
-            event: Self::caption,
+        Some(Box::new(Described::<ChainNode> {
             request: |command| Some(key_value::short::written(command)),
+            ..Described::by(Self::describe)
         }))
     }
 

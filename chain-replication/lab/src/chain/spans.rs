@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Timer, View};
 use synod_kv::{Command, Store};
-use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Task, Verdict, first_word};
+use synod_protocol::{Effect, NodeId, Note};
+use synod_telemetry::{Milestone, Narrator, Story, Task, first_word};
 
 use super::ChainNode;
 
@@ -36,9 +36,7 @@ impl Narrator<ChainNode> for ChainNarrator {
         view: &View,
     ) -> Option<Story> {
         match timer {
-            Timer::Heartbeat => {
-                Some(Story::background(node, format!("heartbeats epoch={} {node}", view.epoch)))
-            }
+            Timer::Heartbeat => Some(Story::heartbeats(node, "epoch", &view.epoch)),
             Timer::Resend => Some(Story::background(node, format!("resends epoch={} {node}", view.epoch))),
             Timer::Detect => {
                 let admitted = effects.iter().find_map(|effect| match effect {
@@ -98,14 +96,8 @@ impl Narrator<ChainNode> for ChainNarrator {
         }
     }
 
-    fn verdict(&mut self, _: NodeId, event: &ChainEvent) -> Option<Verdict> {
-        match event {
-            ChainEvent::Updated { .. } => Some(Verdict::says("stored")),
-            ChainEvent::Committed { .. } => Some(Verdict::says("committed")),
-            ChainEvent::Restored { .. } => Some(Verdict::says("taken")),
-            ChainEvent::IgnoredOldEpoch { .. } => Some(Verdict::no("the epoch is over")),
-            _ => None,
-        }
+    fn describe(&self, event: &ChainEvent) -> Note {
+        event.describe()
     }
 
     /// A server that joins is a story: who gave it the state, and how long that took.

@@ -11,10 +11,7 @@ use synod_kv::{Command, Output, Store};
 use synod_protocol::{Answer, Caller, Effect, Input, NodeId, Nodes, Place, StateMachine, Step, Time, What};
 
 use super::ChainNode;
-use crate::{
-    in_words,
-    summary::{Line, Summary},
-};
+use crate::summary::{Line, Summary};
 
 /// Picks the changes of the chain and the first dirty reads, and counts them.
 #[derive(Debug, Default)]
@@ -40,58 +37,33 @@ const DIRTY_READS: u64 = 3;
 
 impl Summary<ChainNode> for ChainSummary {
     fn tell(&mut self, at: Time, node: NodeId, event: &ChainEvent) -> Option<Line> {
+        let mut note = event.describe();
         match event {
-            ChainEvent::Excluded { epoch, chain, serves, .. } => {
+            ChainEvent::Excluded { epoch, chain, .. } => {
                 self.excluded += 1;
                 self.configurations.push((at, *epoch, chain.clone()));
-                let short = if *serves { "" } else { ", too short to answer" };
-                Some(Line::new(format!(
-                    "{node} takes servers for dead: epoch {epoch} is {}{short}",
-                    in_order(chain)
-                )))
-            }
-            ChainEvent::Admitted { epoch, server } => {
-                Some(Line::new(format!("{node} lets {server} join in epoch {epoch}")))
-            }
-            ChainEvent::Named { server, was_known: true, .. } => {
-                self.lost_disks += 1;
-                Some(Line::new(format!(
-                    "{server} has lost its disk, and has no part in anything before it joins anew"
-                )))
             }
             ChainEvent::Promoted { epoch, chain } => {
                 self.joined += 1;
                 self.configurations.push((at, *epoch, chain.clone()));
-                Some(Line::new(format!("a new tail: epoch {epoch} is {}", in_order(chain))))
             }
-            ChainEvent::HandedOver { to, index, .. } => {
-                Some(Line::new(format!("{node} has handed over to {to}, at update {index}")))
-            }
-            ChainEvent::Restored { .. } | ChainEvent::SentState { .. } | ChainEvent::Configured { .. } => {
-                Some(Line::detail(format!("{node} {}", in_words(event))))
-            }
+            ChainEvent::Named { was_known: true, .. } => self.lost_disks += 1,
             ChainEvent::AskedTail { .. } => {
                 if self.told < DIRTY_READS {
                     self.told += 1;
                     self.asking.insert(node);
                 }
-                let text =
-                    format!("{node} is asked for what is being written (a dirty read): it asks the tail");
-                Some(self.of_a_dirty_read(node, text))
+                note = note.major_if(self.asking.contains(&node));
             }
-            ChainEvent::ToldVersion { index, to, .. } => {
-                let text =
-                    format!("{node}, the tail, tells {to} that everything up to update {index} is answered");
-                Some(self.of_a_dirty_read(*to, text))
-            }
+            ChainEvent::ToldVersion { to, .. } => note = note.major_if(self.asking.contains(to)),
             // `watch` tells about these reads, because only the answers show which object was read.
             ChainEvent::AnsweredReads { clean, dirty, .. } => {
                 self.clean += clean;
                 self.dirty += dirty;
-                None
             }
-            _ => None,
+            _ => {}
         }
+        Line::of(node, note)
     }
 
     fn watch(&mut self, step: &Step<'_, ChainNode>, nodes: Nodes<'_, ChainNode>) -> Option<Line> {
@@ -144,11 +116,6 @@ impl Summary<ChainNode> for ChainSummary {
 }
 
 impl ChainSummary {
-    /// A line about the dirty read that this server has under way.
-    fn of_a_dirty_read(&self, by: NodeId, text: String) -> Line {
-        if self.asking.contains(&by) { Line::new(text) } else { Line::detail(text) }
-    }
-
     /// The server may have a later version of the object, which it must not show: the line says so.
     fn answered_dirty(&mut self, node: &ChainNode, read: &Command, output: &Output) -> Line {
         let (id, acked) = (node.id(), node.acked());
@@ -161,9 +128,7 @@ impl ChainSummary {
             None => "for the write that it waited for is answered now".into(),
         };
         let text = format!("{id} answers \"{read}\" as of update {acked}: {}, {why}", value(output));
-        let line = self.of_a_dirty_read(id, text);
-        self.asking.remove(&id);
-        line
+        if self.asking.remove(&id) { Line::new(text) } else { Line::detail(text) }
     }
 
     /// A line about the first clean read that a server other than the tail answers.
@@ -181,10 +146,6 @@ impl ChainSummary {
             ))
         })
     }
-}
-
-fn in_order(chain: &[NodeId]) -> String {
-    chain.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" → ")
 }
 
 fn value(output: &Output) -> String {

@@ -12,26 +12,25 @@
 //! | `watch.rs` | the invariants |
 //! | `situations.rs` | what a sweep should come into sometimes, and what scenarios can wait for |
 //! | `story.rs` | what a person is told of a run |
-//! | `captions.rs` | the captions of films and of the stage |
 //! | `rows.rs` | what a node holds, for films and the stage |
 //! | `spans.rs` | which trace in Jaeger a message belongs to |
 //!
 //! Clients ask what all clients of the store ask (`key_value.rs`).
 use synod_chain_replication::{self as chain, RoleName};
 use synod_kv::Command;
-use synod_protocol::{Algorithm, ClientId, Input, NodeId, What, has_place};
-use synod_raft as raft;
+use synod_protocol::{Algorithm, ClientId, Effect, Input, NodeId, Note, What, has_place, note::Importance};
+use synod_raft::{self as raft, RaftEvent};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
     Invariants, Simulated,
     chain::Chain,
-    film::{Captions, Holds},
+    film::{Captions, Described, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
-    raft::Raft,
+    raft::{Raft, captions::refused_entries},
     summary::Summary,
 };
 
@@ -40,7 +39,6 @@ mod master;
 mod watch;
 mod situations;
 mod story;
-mod captions;
 mod rows;
 mod spans;
 
@@ -198,10 +196,19 @@ impl Simulated for ChainRaft {
         }
     }
 
-    fn caption(event: &Event) -> Option<String> {
+    fn describe(event: &Event) -> Note {
+        let mut note = match event {
+            Event::Chain(event) => return event.describe(),
+            Event::Raft(event) => event.describe(),
+        };
+        // The story is about the chain, so it tells only who leads the masters.
         match event {
-            Event::Chain(event) => event.caption(),
-            Event::Raft(event) => event.caption(),
+            Event::Raft(RaftEvent::BecameLeader { .. }) => note.because("it now leads the masters"),
+            Event::Raft(RaftEvent::LostQuorum { .. }) => note.detail(),
+            _ => {
+                note.importance = Importance::Minor;
+                note
+            }
         }
     }
 
@@ -220,7 +227,18 @@ impl Simulated for ChainRaft {
     }
 
     fn captions() -> Option<Box<dyn Captions<ChainRaftNode>>> {
-        Some(Box::new(captions::ChainRaftCaptions::default()))
+        Some(Box::new(Described::<ChainRaftNode> {
+            request: |command| Some(key_value::short::written(command)),
+            in_step: |step, event| {
+                step.what.effects().iter().find_map(|effect| match (event, effect) {
+                    (Event::Raft(event), Effect::Send(_, Message::Raft(reply))) => {
+                        refused_entries(event, reply)
+                    }
+                    _ => None,
+                })
+            },
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<ChainRaftNode>>> {

@@ -1,7 +1,7 @@
 //! Which trace in Jaeger steps and messages belong to. There is a trace for each call of a client, as for any chain, and one
 //! for each timer of each node in a term or epoch.
-use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Verdict, first_word};
+use synod_protocol::{Effect, NodeId, Note};
+use synod_telemetry::{Milestone, Narrator, Story, first_word};
 
 use super::node::{ChainRaftNode, Event, Message, Timer, View};
 use crate::chain::{ChainNarrator, ChainNode};
@@ -59,10 +59,10 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
         }
     }
 
-    fn verdict(&mut self, node: NodeId, event: &Event) -> Option<Verdict> {
+    fn describe(&self, event: &Event) -> Note {
         match event {
-            Event::Chain(event) => Narrator::<ChainNode>::verdict(&mut self.chain, node, event),
-            Event::Raft(_) => None,
+            Event::Chain(event) => event.describe(),
+            Event::Raft(_) => Note::silent(),
         }
     }
 

@@ -15,13 +15,13 @@ use synod_crdt::{
     board::{Board, Change, Seen},
     replica::{Config, CrdtEvent, CrdtMessage, History, Replica, Replication, Request, Response, View},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
 use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
     Invariants, Simulated, Usual, differing,
-    film::{Captions, Holds, Plain, Rank, Role, Roles},
+    film::{Captions, Described, Holds, Rank, Role, Roles},
     load::{Load, Words},
 };
 
@@ -138,8 +138,8 @@ impl Simulated for Crdt {
         }
     }
 
-    fn caption(event: &CrdtEvent) -> Option<String> {
-        Some(match event {
+    fn describe(event: &CrdtEvent) -> Note {
+        Note::new(match event {
             CrdtEvent::Changed { update } => format!("makes update {update}"),
             CrdtEvent::Learned { from } | CrdtEvent::Delivered { from } => format!("learns from {from}"),
             CrdtEvent::Refused { from, why } => format!("refuses what {from} said: {why}"),
@@ -147,7 +147,10 @@ impl Simulated for Crdt {
     }
 
     fn captions() -> Option<Box<dyn Captions<CrdtNode>>> {
-        Some(Box::new(Plain { event: Self::caption, request: |request| Some(rows::written(request)) }))
+        Some(Box::new(Described::<CrdtNode> {
+            request: |request| Some(rows::written(request)),
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<CrdtNode>>> {

@@ -3,6 +3,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use synod_protocol::{Answer, Caller, ClientId, Node, NodeId, Step, Time, What};
 
+use super::Leaders;
+
 /// Follows the calls of all clients, and remembers the longest wait over a change of leader.
 #[derive(Debug)]
 pub struct Waits<R> {
@@ -53,6 +55,13 @@ impl<R: Clone> Waits<R> {
             }
             What::GaveUp { caller } => self.ended(*caller, false),
             _ => {}
+        }
+    }
+
+    /// Takes the latest leader that these have seen. Call it after each event.
+    pub fn follow(&mut self, leaders: &Leaders) {
+        if let Some(latest) = leaders.elected().last() {
+            self.leads(latest.node);
         }
     }
 

@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use synod_mapreduce::{Config, MapReduceEvent, Message, Response, View, Watch, text::TextJob};
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
 use synod_simulator::{Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -154,8 +154,8 @@ impl Simulated for MapReduce {
         message.to_string()
     }
 
-    fn caption(event: &MapReduceEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &MapReduceEvent) -> Note {
+        event.describe()
     }
 
     fn ask(job: &TextJob) -> String {

@@ -1,14 +1,10 @@
 //! What a person is told of a run of MapReduce: who was taken for dead, and what had to be done again.
 use serde_json::{Map, Value, json};
-use synod_mapreduce::{MapReduceEvent, Phase};
+use synod_mapreduce::MapReduceEvent;
 use synod_protocol::{NodeId, Time};
 
 use super::MapReduceNode;
-use crate::{
-    in_words,
-    styles::count,
-    summary::{Line, Summary},
-};
+use crate::summary::{Line, Summary};
 
 /// Picks the events of tasks that did not go as usual, and counts the others.
 #[derive(Debug, Default)]
@@ -25,64 +21,22 @@ pub struct MapReduceSummary {
 
 impl Summary<MapReduceNode> for MapReduceSummary {
     fn tell(&mut self, _: Time, node: NodeId, event: &MapReduceEvent) -> Option<Line> {
-        match event {
-            MapReduceEvent::Accepted { job, caller, maps, reduces } => {
-                self.jobs += 1;
-                let (maps, reduces) = (count((*maps).into(), "map"), count((*reduces).into(), "reduce"));
-                let text = format!("{} asks for {job}: {maps}, {reduces}", caller.client);
-                Some(if self.jobs == 1 { Line::new(text) } else { Line::detail(text) })
-            }
-            MapReduceEvent::Finished { job } => {
-                self.finished += 1;
-                let text = format!("{job} is over");
-                Some(if self.finished == 1 { Line::new(text) } else { Line::detail(text) })
-            }
-            MapReduceEvent::Assigned { task, worker, backup, .. } => {
-                self.attempts += 1;
-                self.backups += u64::from(*backup);
-                let text = match backup {
-                    true => format!("{worker} gets {task} as well: a backup task, for somebody is slow"),
-                    false => format!("{worker} gets {task}"),
-                };
-                Some(if *backup && self.backups <= TOLD { Line::new(text) } else { Line::detail(text) })
-            }
-            MapReduceEvent::Committed { .. } => {
-                self.committed += 1;
-                Some(Line::detail(format!("{node} {}", in_words(event))))
-            }
-            MapReduceEvent::LostWorker { worker, attempts, maps } => {
-                self.lost_workers += 1;
-                let busy = if *attempts > 0 { "was busy" } else { "was free" };
-                let again = match maps {
-                    0 => String::new(),
-                    1 => {
-                        ". A map task that it had completed has to run again, for what it left is lost".into()
-                    }
-                    maps => format!(
-                        ". {maps} map tasks that it had completed have to run again, for what they left is lost"
-                    ),
-                };
-                Some(Line::new(format!("{worker} is taken for dead, and {busy}{again}")))
-            }
-            MapReduceEvent::FencedOff { attempt, worker } => {
-                self.fenced_off += 1;
-                let text = format!(
-                    "{worker} says how attempt {attempt} ended, for which nobody waits: it has no effect"
-                );
-                Some(if self.fenced_off <= TOLD { Line::new(text) } else { Line::detail(text) })
-            }
-            MapReduceEvent::GaveWay { task, .. } => {
-                Some(Line::new(format!("{task} gives its worker back, for what it has to read is lost")))
-            }
-            MapReduceEvent::Killed { task, record, .. } => {
-                let what = match task.phase {
-                    Phase::Map => "record",
-                    Phase::Reduce => "key",
-                };
-                Some(Line::new(format!("{what} {} makes {task} crash", record.0)))
-            }
-            _ => None,
+        let mut note = event.describe();
+        self.attempts += u64::from(matches!(event, MapReduceEvent::Assigned { .. }));
+        let (count, most_told) = match event {
+            MapReduceEvent::Accepted { .. } => (&mut self.jobs, 1),
+            MapReduceEvent::Finished { .. } => (&mut self.finished, 1),
+            MapReduceEvent::Assigned { backup: true, .. } => (&mut self.backups, TOLD),
+            MapReduceEvent::FencedOff { .. } => (&mut self.fenced_off, TOLD),
+            MapReduceEvent::Committed { .. } => (&mut self.committed, u64::MAX),
+            MapReduceEvent::LostWorker { .. } => (&mut self.lost_workers, u64::MAX),
+            _ => return Line::of(node, note),
+        };
+        *count += 1;
+        if *count > most_told {
+            note = note.detail();
         }
+        Line::of(node, note)
     }
 
     fn summary(&self) -> Map<String, Value> {

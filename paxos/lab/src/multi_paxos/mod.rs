@@ -17,14 +17,14 @@ use synod_paxos::{
     QuorumSizes,
     multi::{self, Config, LeaseConfig, MultiPaxosEvent, MultiPaxosMessage, Watch},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, StateMachine, has_place};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, StateMachine, has_place};
 use synod_simulator::{Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
     ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    film::{Captions, Holds, Plain},
+    film::{Captions, Described, Holds},
     key_value, load,
     paxos::larger_than_majority,
     promise::Promise,
@@ -178,8 +178,8 @@ impl Simulated for MultiPaxos {
         message.to_string()
     }
 
-    fn caption(event: &MultiPaxosEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &MultiPaxosEvent) -> Note {
+        event.describe()
     }
 
     fn ask(request: &Request) -> String {
@@ -191,17 +191,13 @@ impl Simulated for MultiPaxos {
     }
 
     fn captions() -> Option<Box<dyn Captions<MultiPaxosNode>>> {
-        let event = |event: &MultiPaxosEvent| match event {
-            MultiPaxosEvent::Refused { ballot, why: multi::Why(Some(why)), .. } => {
-                Some(format!("refuses {ballot}: {why}"))
-            }
-            _ => event.caption(),
-        };
-        let request = |request: &Request| match request {
-            Request::Command(command) => Some(crate::key_value::short::written(command)),
-            _ => Some(request.to_string()),
-        };
-        Some(Box::new(Plain { event, request }))
+        Some(Box::new(Described::<MultiPaxosNode> {
+            request: |request| match request {
+                Request::Command(command) => Some(key_value::short::written(command)),
+                _ => Some(request.to_string()),
+            },
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<MultiPaxosNode>>> {

@@ -1,34 +1,17 @@
 //! Which trace in Jaeger the steps and messages of Multi-Paxos belong to. There is a trace for phase 1 of each ballot, for each
 //! call of a client, and for the heartbeats of each leader.
-use std::collections::BTreeMap;
-
 use synod_kv::{Command, Store};
-use synod_paxos::{
-    Ballot,
-    multi::{self, MultiPaxosEvent, MultiPaxosMessage, Timer, View},
-};
-use synod_protocol::{Effect, NodeId, Step, What};
-use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict, first_word};
+use synod_paxos::multi::{self, MultiPaxosEvent, MultiPaxosMessage, Timer, View};
+use synod_protocol::{Effect, NodeId, Note, Place, Step, What};
+use synod_telemetry::{Milestone, Narrator, Story, first_word};
 
 use super::{MultiPaxosNode, Request};
+use crate::spans::Attempts;
 
 /// Remembers the ballots that are in phase 1.
 #[derive(Debug, Default)]
 pub struct MultiPaxosNarrator {
-    /// The ballot that each server has begun and does not yet lead.
-    current: BTreeMap<NodeId, (Ballot, Story)>,
-    /// The ballot that each server's current one took the place of, until its trace is ended.
-    replaced: BTreeMap<NodeId, Story>,
-}
-
-impl MultiPaxosNarrator {
-    fn begin(&mut self, node: NodeId, ballot: Ballot) -> Story {
-        let story = Story::attempt(node, format!("phase 1 ballot={ballot}"));
-        if let Some((_, before)) = self.current.insert(node, (ballot, story.clone())) {
-            self.replaced.insert(node, before);
-        }
-        story
-    }
+    ballots: Attempts,
 }
 
 impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
@@ -37,8 +20,8 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
     }
 
     fn watch(&mut self, step: &Step<'_, MultiPaxosNode>) {
-        if let (synod_protocol::Place::Node(node), What::Crashed { .. }) = (step.place, &step.what) {
-            self.current.remove(&node);
+        if let (Place::Node(node), What::Crashed { .. }) = (step.place, &step.what) {
+            self.ballots.forget(node);
         }
     }
 
@@ -51,12 +34,12 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
     ) -> Option<Story> {
         match timer {
             Timer::Election => effects.iter().find_map(|effect| match effect {
-                Effect::Event(MultiPaxosEvent::Prepared { ballot, .. }) => Some(self.begin(node, *ballot)),
+                Effect::Event(MultiPaxosEvent::Prepared { ballot, .. }) => {
+                    Some(self.ballots.begin(node, ballot, format!("phase 1 ballot={ballot}")))
+                }
                 _ => None,
             }),
-            Timer::Heartbeat => {
-                Some(Story::background(node, format!("heartbeats ballot={} {node}", view.promised)))
-            }
+            Timer::Heartbeat => Some(Story::heartbeats(node, "ballot", &view.promised)),
             Timer::LeaderContact | Timer::CheckQuorum | Timer::Execute => None,
         }
     }
@@ -72,22 +55,11 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
     }
 
     fn milestones(&mut self, node: NodeId, event: &MultiPaxosEvent) -> Vec<Milestone> {
-        let mut end = |node, outcome: &'static str| {
-            let ended = self.current.remove(&node).map(|(_, story)| Milestone::end(story, outcome));
-            ended.into_iter().collect()
-        };
         match event {
-            MultiPaxosEvent::Prepared { .. } => {
-                let before = self.replaced.remove(&node).map(|story| Milestone::end(story, "timed out"));
-                let now = self.current.get(&node).map(|(_, story)| Milestone::of(story.clone()));
-                before.into_iter().chain(now).collect()
-            }
-            MultiPaxosEvent::Promised { ballot, .. } => {
-                let current = self.current.get(&ballot.proposer).filter(|(current, _)| current == ballot);
-                current.map(|(_, story)| Milestone::of(story.clone())).into_iter().collect()
-            }
-            MultiPaxosEvent::BecameLeader { .. } => end(node, "won"),
-            MultiPaxosEvent::SteppedDown { .. } => end(node, "lost"),
+            MultiPaxosEvent::Prepared { .. } => self.ballots.began(node),
+            MultiPaxosEvent::Promised { ballot, .. } => self.ballots.mark(ballot.proposer, ballot),
+            MultiPaxosEvent::BecameLeader { .. } => self.ballots.end(node, "won"),
+            MultiPaxosEvent::SteppedDown { .. } => self.ballots.end(node, "lost"),
             _ => Vec::new(),
         }
     }
@@ -100,31 +72,8 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
         }
     }
 
-    fn verdict(&mut self, _: NodeId, event: &MultiPaxosEvent) -> Option<Verdict> {
-        match event {
-            MultiPaxosEvent::Promised { .. } | MultiPaxosEvent::Accepted { .. } => Some(Verdict::yes()),
-            MultiPaxosEvent::Refused { why, .. } => {
-                Some(why.0.map_or_else(|| Verdict::says("no"), Verdict::no))
-            }
-            _ => None,
-        }
-    }
-
-    fn turn(&mut self, node: NodeId, event: &MultiPaxosEvent) -> Option<Turn> {
-        match event {
-            MultiPaxosEvent::Prepared { ballot, .. } => {
-                Some(Turn::Asks { question: "promise", election: Some(format!("ballot {ballot}")) })
-            }
-            MultiPaxosEvent::BecameLeader { ballot, .. } => Some(Turn::Leads {
-                term: format!("ballot {ballot}"),
-                reign: Some(Story::background(node, format!("heartbeats ballot={ballot} {node}"))),
-            }),
-            MultiPaxosEvent::LostLeader { leader } => Some(Turn::Misses { leader: *leader }),
-            MultiPaxosEvent::LostQuorum { .. } => Some(Turn::Resigns { why: "hears no majority" }),
-            MultiPaxosEvent::Stalled { .. } => Some(Turn::Resigns { why: "waits too long for disks" }),
-            MultiPaxosEvent::SteppedDown { .. } => Some(Turn::Resigns { why: "hears of a later ballot" }),
-            _ => None,
-        }
+    fn describe(&self, event: &MultiPaxosEvent) -> Note {
+        event.describe()
     }
 
     fn leader(&self, view: &View) -> Option<NodeId> {

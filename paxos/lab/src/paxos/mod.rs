@@ -16,13 +16,13 @@ use synod_paxos::{
     QuorumSizes,
     single::{self, Config, PaxosEvent, PaxosMessage, Phase, Watch},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place, majority};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, majority};
 use synod_simulator::{Draws, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
     Invariants, Simulated, Usual,
-    film::{Captions, Holds, Plain},
+    film::{Captions, Described, Holds},
     promise::Promise,
     summary::Summary,
 };
@@ -120,8 +120,8 @@ impl Simulated for Paxos {
         message.to_string()
     }
 
-    fn caption(event: &PaxosEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &PaxosEvent) -> Note {
+        event.describe()
     }
 
     fn ask(proposal: &Proposal) -> String {
@@ -133,13 +133,10 @@ impl Simulated for Paxos {
     }
 
     fn captions() -> Option<Box<dyn Captions<PaxosNode>>> {
-        let event = |event: &PaxosEvent| match event {
-            PaxosEvent::Refused { ballot, promised } => {
-                Some(format!("refuses {ballot}: it has promised {promised}"))
-            }
-            _ => event.caption(),
-        };
-        Some(Box::new(Plain { event, request: |proposal| Some(Self::ask(proposal)) }))
+        Some(Box::new(Described::<PaxosNode> {
+            request: |proposal| Some(Self::ask(proposal)),
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<PaxosNode>>> {

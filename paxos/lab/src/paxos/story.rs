@@ -13,10 +13,7 @@ use synod_paxos::{
 use synod_protocol::{Effect, NodeId, Nodes, Place, Step, Time, What, majority};
 
 use super::{PaxosNode, Proposal};
-use crate::{
-    in_words,
-    summary::{Line, Summary},
-};
+use crate::summary::{Line, Summary};
 
 /// Picks the events of ballots, and counts them.
 #[derive(Debug, Default)]
@@ -43,48 +40,45 @@ const LATE: Duration = Duration::from_millis(100);
 
 impl Summary<PaxosNode> for PaxosSummary {
     fn tell(&mut self, at: Time, node: NodeId, event: &PaxosEvent) -> Option<Line> {
-        let is_decided = self.decided.is_some();
-        match event {
-            PaxosEvent::Prepared { ballot } => {
+        let note = event.describe();
+        let note = match *event {
+            PaxosEvent::Prepared { .. } => {
                 self.ballots += 1;
-                let why = match self.failed.insert(node, None) {
-                    Some(Some(by)) => format!(", overruled by {by},"),
-                    Some(None) => " hears too little, and".into(),
-                    None => String::new(),
-                };
-                let line = format!("{node}{why} begins ballot {ballot}");
-                Some(if is_decided { Line::detail(line) } else { Line::new(line) })
+                let note = note.major_if(self.decided.is_none());
+                match self.failed.insert(node, None) {
+                    Some(Some(by)) => note.because(format!("{by} has overruled its last one")),
+                    Some(None) => note.because("it hears too little in its last one"),
+                    None => note,
+                }
             }
             PaxosEvent::Proposed { ballot, bound_by } => {
                 self.bound += u64::from(bound_by.is_some());
-                let value = self.value(*ballot);
-                Some(Line::new(match bound_by {
-                    Some(bound) => {
-                        format!("{node} heard of a vote in {bound}: in {ballot} it must propose {value}")
-                    }
-                    None => format!("{node} heard of no vote: it is free, and proposes {value} in {ballot}"),
-                }))
+                return Some(Line::new(format!("{} ({})", Line::of(node, note)?.text, self.value(ballot))));
             }
             PaxosEvent::Learned { ballot } => {
                 self.failed.remove(&node);
-                let value = self.value(*ballot);
-                let Some((first, ..)) = self.decided else {
-                    self.decided = Some((at, *ballot, node));
-                    return Some(Line::new(format!(
-                        "{node} learns that {value} is chosen, by the votes in {ballot}"
-                    )));
-                };
-                let after = Duration::from_nanos(at.0 - first.0);
-                let line = format!("{node} learns it {:.1} s after the first: {value}", after.as_secs_f64());
-                Some(if after < LATE { Line::detail(line) } else { Line::new(line) })
+                let chosen = format!("{} is chosen", self.value(ballot));
+                match self.decided.map(|(first, ..)| at - first) {
+                    Some(after) => note
+                        .because(format!(
+                            "{chosen}, which it learns {:.1} s after the first",
+                            after.as_secs_f64()
+                        ))
+                        .major_if(after >= LATE),
+                    None => {
+                        self.decided = Some((at, ballot, node));
+                        note.because(chosen)
+                    }
+                }
             }
             PaxosEvent::WasRefused { promised, .. } => {
                 self.refused += 1;
-                self.failed.insert(node, Some(*promised));
-                Some(Line::detail(format!("{node} {}", in_words(event))))
+                self.failed.insert(node, Some(promised));
+                note
             }
-            _ => None,
-        }
+            _ => note,
+        };
+        Line::of(node, note)
     }
 
     /// Events name ballots and no values. The values are in the messages and records of the step.

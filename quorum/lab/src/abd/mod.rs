@@ -12,14 +12,14 @@
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Abd.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place, majority};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, majority};
 use synod_quorum::abd::{self, AbdEvent, AbdMessage, Config, Request, Watch};
 use synod_simulator::{Draws, KnobError, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
 use crate::{
     ConfirmedReads, Invariants, Simulated, Usual,
-    film::{Captions, Holds},
+    film::{Captions, Described, Holds},
     load::{Load, Words},
     promise::Promise,
     summary::Summary,
@@ -129,8 +129,8 @@ impl Simulated for Abd {
         message.to_string()
     }
 
-    fn caption(event: &AbdEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &AbdEvent) -> Note {
+        event.describe()
     }
 
     fn ask(request: &Request<i64>) -> String {
@@ -142,7 +142,11 @@ impl Simulated for Abd {
     }
 
     fn captions() -> Option<Box<dyn Captions<AbdNode>>> {
-        Some(Box::new(rows::Words))
+        Some(Box::new(Described::<AbdNode> {
+            request: |request| Some(Self::ask(request)),
+            opens_lecture: story::finishes_a_write,
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<AbdNode>>> {

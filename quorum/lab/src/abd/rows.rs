@@ -1,11 +1,9 @@
-//! The rows and captions of a server, for films and the stage: its copies with their tags, and who has answered the calls that it runs.
-use synod_protocol::{Effect, NodeId, Step};
-use synod_quorum::abd::{AbdEvent, Phase, Request, Running};
+//! The rows of a server, for films and the stage: its copies with their tags, and who has answered the calls that it runs.
+use synod_quorum::abd::{Phase, Running};
 
-use super::{Abd, AbdNode};
+use super::AbdNode;
 use crate::{
-    Simulated as _,
-    film::{Captions, Cell, MOST_CELLS, Row, Status},
+    film::{Cell, MOST_CELLS, Row, Status},
     key_value::short,
 };
 
@@ -28,25 +26,4 @@ fn quorum(running: &Running<i64>) -> Cell {
     };
     let heard: Vec<_> = running.heard.iter().map(ToString::to_string).collect();
     Cell::new(format!("{phase} {}: {}", short::name(running.key), heard.join(" ")), Status::Held)
-}
-
-/// The words of diagrams serve as captions, too.
-#[derive(Debug)]
-pub(super) struct Words;
-
-impl Captions<AbdNode> for Words {
-    fn event(&mut self, _: NodeId, _: &Step<'_, AbdNode>, event: &AbdEvent) -> Option<String> {
-        Abd::caption(event)
-    }
-
-    fn request(&self, request: &Request<i64>) -> Option<String> {
-        Some(Abd::ask(request))
-    }
-
-    /// A read writes back a value that its own server did not have.
-    fn opens_lecture(&self, step: &Step<'_, AbdNode>) -> bool {
-        step.what.effects().windows(2).any(|pair| {
-            matches!(pair, [Effect::Event(AbdEvent::WritesBack { .. }), Effect::Event(AbdEvent::StoredOwn { tag, had, .. })] if had < tag)
-        })
-    }
 }

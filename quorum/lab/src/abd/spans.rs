@@ -1,7 +1,7 @@
 //! The rows of this algorithm in Jaeger. A call is one trace, with a fan of questions for each of its two phases.
-use synod_protocol::{Effect, NodeId};
+use synod_protocol::{Effect, NodeId, Note};
 use synod_quorum::abd::{AbdEvent, AbdMessage, Request, Timer, View};
-use synod_telemetry::{Narrator, Story, Verdict};
+use synod_telemetry::{Narrator, Story};
 
 use super::AbdNode;
 
@@ -31,13 +31,8 @@ impl Narrator<AbdNode> for AbdNarrator {
         }
     }
 
-    fn verdict(&mut self, _: NodeId, event: &AbdEvent) -> Option<Verdict> {
-        match event {
-            AbdEvent::Told { tag, .. } => Some(Verdict::says(format!("has {tag}"))),
-            AbdEvent::Stored { tag, had, .. } if tag > had => Some(Verdict::yes()),
-            AbdEvent::Stored { had, .. } => Some(Verdict::says(format!("has {had} already"))),
-            _ => None,
-        }
+    fn describe(&self, event: &AbdEvent) -> Note {
+        event.describe()
     }
 
     fn request_title(&self, request: &Request<i64>) -> String {

@@ -52,6 +52,13 @@ fn holders(tag: Tag, nodes: Nodes<'_, AbdNode>) -> (Vec<NodeId>, String) {
     (holders, value)
 }
 
+/// Says whether a read writes back a value that its own server did not have. The lecture is about such a step.
+pub(super) fn finishes_a_write(step: &Step<'_, AbdNode>) -> bool {
+    step.what.effects().windows(2).any(|pair| {
+        matches!(pair, [Effect::Event(AbdEvent::WritesBack { .. }), Effect::Event(AbdEvent::StoredOwn { tag, had, .. })] if had < tag)
+    })
+}
+
 fn names(nodes: &[NodeId]) -> String {
     nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ")
 }
@@ -97,11 +104,11 @@ impl Summary<AbdNode> for AbdSummary {
     }
 
     fn tell(&mut self, at: Time, node: NodeId, event: &AbdEvent) -> Option<Line> {
+        let mut note = event.describe();
         match *event {
             AbdEvent::ChoseTag { call, tag } => {
                 self.writes += 1;
                 self.unfinished.insert(call.client, (call, tag, at));
-                Some(Line::detail(format!("{node} writes for {call}, under tag {tag}")))
             }
             AbdEvent::WritesBack { call, tag } => {
                 self.reads += 1;
@@ -109,21 +116,16 @@ impl Summary<AbdNode> for AbdSummary {
                     *self.unfinished.get(&tag.client).filter(|(_, its, _)| *its == tag)?;
                 self.unfinished.remove(&tag.client);
                 self.finished += 1;
-                let line = format!(
-                    "{node} reads for {}, finds the unfinished write of {} (tag {tag}), and WRITES IT BACK before it answers",
+                let why = format!(
+                    "it reads for {}, and finds the unfinished write of {}",
                     call.client, write.client
                 );
-                Some(if at - since < STUCK_AFTER { Line::detail(line) } else { Line::new(line) })
+                note = note.because(why).major_if(at - since >= STUCK_AFTER);
             }
-            AbdEvent::Answered { call, .. } => {
-                self.unfinished.retain(|_, (write, ..)| *write != call);
-                None
-            }
-            AbdEvent::Resumed { call, tag } => {
-                Some(Line::new(format!("{node} is asked for {call} again, and goes on with its tag {tag}")))
-            }
-            _ => None,
+            AbdEvent::Answered { call, .. } => self.unfinished.retain(|_, (write, ..)| *write != call),
+            _ => {}
         }
+        Line::of(node, note)
     }
 
     fn summary(&self) -> Map<String, Value> {

@@ -12,7 +12,7 @@
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Dynamo.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place, majority};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, majority};
 use synod_quorum::dynamo::{
     self, Config, DynamoEvent, DynamoMessage, Request, Response, View, Watch,
     invariants::{self, DELETED_STAYS_DELETED, NO_WRITE_IS_LOST, READS_ARE_FRESH, WRITES_HAVE_W_COPIES},
@@ -22,7 +22,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     Invariants, Simulated, Usual,
-    film::{Captions, Holds, Rank, Role, Roles},
+    film::{Captions, Described, Holds, Rank, Role, Roles},
     key_value::short,
     load::{Load, Words},
     promise::Promise,
@@ -166,8 +166,8 @@ impl Simulated for Dynamo {
         message.to_string()
     }
 
-    fn caption(event: &DynamoEvent) -> Option<String> {
-        event.caption(short::name)
+    fn describe(event: &DynamoEvent) -> Note {
+        event.describe(short::name)
     }
 
     fn ask(request: &Request<i64>) -> String {
@@ -179,7 +179,12 @@ impl Simulated for Dynamo {
     }
 
     fn captions() -> Option<Box<dyn Captions<DynamoNode>>> {
-        Some(Box::new(rows::Words))
+        Some(Box::new(Described::<DynamoNode> {
+            request: |request| Some(Self::ask(request)),
+            response: |response| Some(Self::say(response)),
+            opens_lecture: story::stands_in,
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn roles() -> Option<Box<dyn Roles<DynamoNode>>> {

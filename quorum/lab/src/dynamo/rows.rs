@@ -1,14 +1,9 @@
-//! The rows and captions of a server, for films and the stage: the siblings of its keys, and its hints with the homes that they are for.
-use synod_protocol::{Effect, NodeId, Step};
-use synod_quorum::{
-    Key,
-    dynamo::{DynamoEvent, Request, Response},
-};
+//! The rows of a server, for films and the stage: the siblings of its keys, and its hints with the homes that they are for.
+use synod_quorum::Key;
 
-use super::{Dynamo, DynamoNode};
+use super::DynamoNode;
 use crate::{
-    Simulated as _,
-    film::{Captions, MOST_CELLS, Row},
+    film::{MOST_CELLS, Row},
     key_value::short,
 };
 
@@ -39,29 +34,4 @@ fn row<'a>(
         }
     }
     Row::list(title, &cells).out_of(cells.len() + all - last.len())
-}
-
-/// The words of diagrams serve as captions, too.
-#[derive(Debug)]
-pub(super) struct Words;
-
-impl Captions<DynamoNode> for Words {
-    fn event(&mut self, _: NodeId, _: &Step<'_, DynamoNode>, event: &DynamoEvent) -> Option<String> {
-        Dynamo::caption(event)
-    }
-
-    fn request(&self, request: &Request<i64>) -> Option<String> {
-        Some(Dynamo::ask(request))
-    }
-
-    fn response(&self, response: &Response<i64>) -> Option<String> {
-        Some(Dynamo::say(response))
-    }
-
-    /// A stand-in takes a put.
-    fn opens_lecture(&self, step: &Step<'_, DynamoNode>) -> bool {
-        let stands_in =
-            |effect| matches!(effect, &Effect::Event(DynamoEvent::Stored { stands_in_for: Some(_), .. }));
-        step.what.effects().iter().any(stands_in)
-    }
 }

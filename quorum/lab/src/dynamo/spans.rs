@@ -8,7 +8,8 @@ use synod_quorum::{
 };
 use synod_telemetry::{Narrator, Story, Verdict};
 
-use super::DynamoNode;
+use super::{Dynamo, DynamoNode};
+use crate::Simulated;
 
 #[derive(Debug, Default)]
 pub(super) struct DynamoNarrator {
@@ -72,21 +73,13 @@ impl Narrator<DynamoNode> for DynamoNarrator {
         }
     }
 
+    /// The event of a get does not say whether its server is a stand-in.
     fn verdict(&mut self, node: NodeId, event: &DynamoEvent) -> Option<Verdict> {
         match *event {
-            DynamoEvent::Stored { stands_in_for: Some(home), .. } | DynamoEvent::Told { home, .. }
-                if home != node =>
-            {
+            DynamoEvent::Told { home, .. } if home != node => {
                 Some(Verdict::says(format!("stands in for {home}")))
             }
-            DynamoEvent::Stored { .. }
-            | DynamoEvent::Told { .. }
-            | DynamoEvent::Repaired { .. }
-            | DynamoEvent::TookHint { .. }
-            | DynamoEvent::Counted { alive: 0 } => Some(Verdict::yes()),
-            DynamoEvent::Counted { .. } => Some(Verdict::no("has had a value")),
-            DynamoEvent::IgnoredOutdated { .. } => Some(Verdict::no("is in a later era")),
-            _ => None,
+            _ => Verdict::of(Dynamo::describe(event)),
         }
     }
 

@@ -36,6 +36,13 @@ pub(super) struct DynamoSummary {
     has_told_merge: bool,
 }
 
+/// Says whether a stand-in takes a put. The lecture is about such a step.
+pub(super) fn stands_in(step: &Step<'_, DynamoNode>) -> bool {
+    let is_hint =
+        |effect| matches!(effect, &Effect::Event(DynamoEvent::Stored { stands_in_for: Some(_), .. }));
+    step.what.effects().iter().any(is_hint)
+}
+
 impl DynamoSummary {
     fn put(&mut self, step: &Step<'_, DynamoNode>, nodes: Nodes<'_, DynamoNode>) -> Option<String> {
         let (Place::Node(id), What::Handled { input, effects, .. }) = (step.place, &step.what) else {
@@ -92,52 +99,39 @@ impl Summary<DynamoNode> for DynamoSummary {
     }
 
     fn tell(&mut self, _: Time, node: NodeId, event: &DynamoEvent) -> Option<Line> {
-        let line = |is_news, text: String| Some(if is_news { Line::new(text) } else { Line::detail(text) });
-        match *event {
+        let is_news = match *event {
             DynamoEvent::Stored { key, stands_in_for: Some(home), .. } => {
                 let keys = self.hints.entry((node, home)).or_default();
-                let is_first = keys.insert(key) && keys.len() == 1;
-                line(is_first, format!("{node} stands in for {home}, and keeps {} as a hint", name(key)))
+                keys.insert(key) && keys.len() == 1
             }
             DynamoEvent::HandedOff { key, home } => {
                 let keys = self.hints.entry((node, home)).or_default();
-                let is_last = keys.remove(&key) && keys.is_empty();
-                line(is_last, format!("{node} has handed {} off to {home}", name(key)))
+                keys.remove(&key) && keys.is_empty()
             }
-            DynamoEvent::Wrote { key, is_stand_in: true, .. } => {
-                Some(Line::new(format!("{node} reaches no home of {}, and takes the put itself", name(key))))
-            }
-            DynamoEvent::Acknowledged { call, stand_ins } => {
+            DynamoEvent::Acknowledged { stand_ins, .. } => {
                 self.puts += 1;
                 self.sloppy += u64::from(stand_ins > 0);
-                let text = || format!("{node} acknowledges {call} with a sloppy quorum");
-                line(self.sloppy == 1, (stand_ins > 0).then(text)?)
+                stand_ins > 0 && self.sloppy == 1
             }
-            DynamoEvent::Answered { key, siblings, call } => {
+            DynamoEvent::Answered { siblings, .. } => {
                 self.gets += 1;
                 self.conflicts += u64::from(siblings > 1);
-                let is_most = siblings > self.most_siblings;
+                let is_most = siblings > self.most_siblings.max(1);
                 self.most_siblings = self.most_siblings.max(siblings);
-                let text = || format!("{node} finds {siblings} siblings of {} for {call}", name(key));
-                line(is_most, (siblings > 1).then(text)?)
+                is_most
             }
-            DynamoEvent::Repaired { key, by } => {
+            DynamoEvent::Repaired { .. } => {
                 self.repairs += 1;
-                let from = if by == node { "a get that it coordinates".to_owned() } else { by.to_string() };
-                line(
-                    self.repairs == 1,
-                    format!("{node} lacked versions of {}, and has them from {from}", name(key)),
-                )
+                self.repairs == 1
             }
             DynamoEvent::EndedCensus { dead } => {
                 self.collected += dead as u64;
-                line(
-                    dead > 0,
-                    format!("{node} has heard every server, and may collect {dead} of its tombstones"),
-                )
+                false
             }
-            _ => None,
-        }
+            _ => false,
+        };
+        let note = event.describe(name);
+        Line::of(node, if is_news { note.major() } else { note })
     }
 
     fn summary(&self) -> Map<String, Value> {

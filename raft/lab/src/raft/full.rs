@@ -2,16 +2,16 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
-use synod_protocol::{Algorithm, ClientId, NodeId, Quorum, StateMachine, What, has_place, majority};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, Quorum, StateMachine, What, has_place, majority};
 use synod_raft::{AsServer, Denial, RaftEvent, RaftMessage, Request, Response, Settings, Watch};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
-use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, clients, rows, situations};
+use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, captions, clients, rows, situations};
 use crate::{
     ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    film::{Captions, Holds},
+    film::{Captions, Described, Holds},
     key_value::short,
     load::{Load, Words},
     promise::Promise,
@@ -185,8 +185,8 @@ impl Simulated for FullRaft {
         message.to_string()
     }
 
-    fn caption(event: &RaftEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &RaftEvent) -> Note {
+        event.describe()
     }
 
     fn ask(request: &Request<Command>) -> String {
@@ -202,10 +202,14 @@ impl Simulated for FullRaft {
     }
 
     fn captions() -> Option<Box<dyn Captions<FullNode>>> {
-        Some(Box::new(super::captions::RaftCaptions::new(|request: &Request<Command>| match request {
-            Request::Command(command) => short::written(command),
-            _ => request.to_string(),
-        })))
+        Some(Box::new(Described::<FullNode> {
+            request: |request| match request {
+                Request::Command(command) => Some(short::written(command)),
+                _ => Some(request.to_string()),
+            },
+            in_step: captions::in_step,
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<FullNode>>> {

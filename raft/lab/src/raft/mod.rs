@@ -14,7 +14,7 @@
 use std::{fmt::Display, time::Duration};
 
 use synod_kv::{Command, Store};
-use synod_protocol::{Algorithm, ClientId, Input, NodeId, StateMachine, What, has_place};
+use synod_protocol::{Algorithm, ClientId, Input, NodeId, Note, StateMachine, What, has_place};
 use synod_raft::{AsServer, Body, Config, RaftEvent, RaftMessage, Watch};
 use synod_simulator::{Draws, KnobError, Predicates, Sometimes};
 use synod_telemetry::Narrator;
@@ -22,7 +22,7 @@ use synod_telemetry::Narrator;
 use crate::{
     ConfirmedReads, Invariants, Simulated,
     comparison::{Replicates, Victim},
-    film::{Captions, Holds},
+    film::{Captions, Described, Holds},
     key_value,
     load::{Load, Words},
     promise::Promise,
@@ -160,8 +160,8 @@ impl Simulated for Raft {
         message.to_string()
     }
 
-    fn caption(event: &RaftEvent) -> Option<String> {
-        event.caption()
+    fn describe(event: &RaftEvent) -> Note {
+        event.describe()
     }
 
     fn ask(command: &Command) -> String {
@@ -173,7 +173,11 @@ impl Simulated for Raft {
     }
 
     fn captions() -> Option<Box<dyn Captions<RaftNode>>> {
-        Some(Box::new(captions::RaftCaptions::new(key_value::short::written)))
+        Some(Box::new(Described::<RaftNode> {
+            request: |command| Some(key_value::short::written(command)),
+            in_step: captions::in_step,
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn holds() -> Option<Box<dyn Holds<RaftNode>>> {

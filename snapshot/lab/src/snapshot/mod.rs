@@ -13,14 +13,14 @@
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/ChandyLamport.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place, link};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, link};
 use synod_simulator::{Disagreement, Draws, Predicates, Sometimes, Tolerance};
 use synod_snapshot::{Body, Channels, Config, Marks, Pay, Request, Response, SnapshotEvent, Watch};
 use synod_telemetry::Narrator;
 
 use crate::{
     Invariants, Simulated, Usual, differing,
-    film::{Captions, Holds, Roles},
+    film::{Captions, Described, Holds, Roles},
     summary::Summary,
 };
 
@@ -149,8 +149,8 @@ impl Simulated for Snapshot {
         words::label(packet)
     }
 
-    fn caption(event: &Event) -> Option<String> {
-        words::caption(event)
+    fn describe(event: &Event) -> Note {
+        words::describe(event)
     }
 
     fn ask(request: &Request<Pay>) -> String {
@@ -162,7 +162,13 @@ impl Simulated for Snapshot {
     }
 
     fn captions() -> Option<Box<dyn Captions<SnapshotNode>>> {
-        Some(Box::new(words::InFilm))
+        Some(Box::new(Described::<SnapshotNode> {
+            request: |request| Some(words::ask(request)),
+            response: |response| Some(words::say(response)),
+            message: words::arrow,
+            snapshots: words::snapshots,
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn roles() -> Option<Box<dyn Roles<SnapshotNode>>> {

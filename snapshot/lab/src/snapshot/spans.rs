@@ -1,8 +1,8 @@
 //! Which trace in Jaeger the steps and messages of snapshots belong to. Each snapshot is a trace, with a row for each channel from the
 //! recording at its sender to the arrival of its marker. A message of the application belongs to the call that sent it.
-use synod_protocol::NodeId;
+use synod_protocol::{NodeId, Note};
 use synod_snapshot::{Body, Pay, Request, Response};
-use synod_telemetry::{Milestone, Narrator, Story, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story};
 
 use super::{Event, Example, Packet, SnapshotNode, words};
 
@@ -48,15 +48,8 @@ impl Narrator<SnapshotNode> for SnapshotNarrator {
         })
     }
 
-    fn verdict(&mut self, _: NodeId, event: &Event) -> Option<Verdict> {
-        Some(Verdict::says(match event {
-            Event::Recorded { .. } => "records its state",
-            Event::Received { kept_by, .. } if kept_by.is_empty() => "received",
-            Event::Received { .. } => "was in flight",
-            Event::Marked { .. } => "ends the channel",
-            Event::Collected { .. } => "collected",
-            _ => return None,
-        }))
+    fn describe(&self, event: &Event) -> Note {
+        words::describe(event)
     }
 
     fn outcome(&self, response: &Response<Example>) -> &'static str {

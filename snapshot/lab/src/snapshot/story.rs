@@ -22,31 +22,22 @@ const TOLD: u64 = 2;
 
 impl Summary<SnapshotNode> for SnapshotSummary {
     fn tell(&mut self, _: Time, node: NodeId, event: &Event) -> Option<Line> {
-        let snapshot = match event {
-            Event::Sent { .. } => {
-                self.sent += 1;
-                None
+        let mut note = words::describe(event);
+        match event {
+            Event::Sent { .. } => self.sent += 1,
+            Event::Marked { .. } => self.markers += 1,
+            Event::Complete { cut } if self.complete.insert(cut.snapshot) => {
+                self.in_flight += cut.in_flight().len() as u64
             }
-            Event::Marked { .. } => {
-                self.markers += 1;
-                None
+            Event::Began { snapshot, .. } | Event::Recorded { snapshot, .. } => {
+                note = note.major_if(*snapshot <= TOLD)
             }
-            Event::Complete { cut } => {
-                if self.complete.insert(cut.snapshot) {
-                    self.in_flight += cut.in_flight().len() as u64;
-                }
-                return Some(Line::new(format!(
-                    "snapshot {} is complete: {}",
-                    cut.snapshot,
-                    words::sum(cut)
-                )));
+            Event::Received { kept_by, .. } => {
+                note = note.major_if(kept_by.first().is_some_and(|it| *it <= TOLD))
             }
-            Event::Began { snapshot, .. } | Event::Recorded { snapshot, .. } => Some(*snapshot),
-            Event::Received { kept_by, .. } => kept_by.first().copied(),
-            _ => None,
-        };
-        let text = format!("{node} {}", words::caption(event)?);
-        Some(if snapshot.is_some_and(|it| it <= TOLD) { Line::new(text) } else { Line::detail(text) })
+            _ => {}
+        }
+        Line::of(node, note)
     }
 
     fn summary(&self) -> Map<String, Value> {

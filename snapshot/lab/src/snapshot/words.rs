@@ -1,9 +1,9 @@
 //! Messages, events, requests and answers in a few words, and where the line of each cut goes in a film.
-use synod_protocol::{Effect, Input, NodeId, Step, What, link::LinkEvent};
+use synod_protocol::{Effect, Input, NodeId, Note, Step, What, link::LinkEvent, note};
 use synod_snapshot::{Body, Cut, Pay, Request, Response};
 
 use super::{Event, Example, Packet, SnapshotNode};
-use crate::film::{Captions, InSnapshot, Look};
+use crate::film::{InSnapshot, Look};
 
 pub(super) fn label(packet: &Packet) -> String {
     match packet {
@@ -22,30 +22,42 @@ fn named(body: &Body<Example>) -> String {
     }
 }
 
-pub(super) fn caption(event: &Event) -> Option<String> {
+/// Films tell of the snapshots, and leave the application's steps to the arrows.
+pub(super) fn describe(event: &Event) -> Note {
     let sends = |messages: &[(NodeId, _)]| {
         messages.iter().map(|(to, message)| format!("sends {message} to {to}")).collect::<Vec<_>>()
     };
-    Some(match event {
-        Event::Sent { messages } => sends(messages).join(", "),
+    let note = match event {
+        Event::Sent { messages } => Note::new(sends(messages).join(", ")).routine(),
         Event::Received { from, message, kept_by, sent } => {
             let kept = kept_by.iter().map(|snapshot| format!("it was IN FLIGHT in snapshot {snapshot}"));
             let gets = std::iter::once(format!("gets {message} from {from}"));
-            gets.chain(kept).chain(sends(sent)).collect::<Vec<_>>().join(", ")
+            let note = Note::new(gets.chain(kept).chain(sends(sent)).collect::<Vec<_>>().join(", "));
+            if kept_by.is_empty() {
+                note.routine().answers("received")
+            } else {
+                note.answers("was in flight")
+            }
         }
-        Event::Began { snapshot, state } => format!("BEGINS snapshot {snapshot}: records {state}"),
-        Event::Recorded { snapshot, state, .. } => format!("RECORDS {state} for snapshot {snapshot}"),
-        Event::Marked { from, .. } => format!("has the marker of {from}"),
-        Event::Reported { snapshot, .. } => format!("has its whole part of snapshot {snapshot}"),
-        Event::Complete { cut } => format!("snapshot {} is COMPLETE: {}", cut.snapshot, sum(cut)),
-        Event::Refused { why, .. } => format!("refuses it: {why}"),
-        Event::Link(LinkEvent::Overtook { from, .. }) => format!("lacks an earlier message of {from}"),
-        Event::Collected { .. } | Event::Link(_) => return None,
-    })
+        Event::Began { snapshot, state } => note!("BEGINS snapshot {snapshot}: records {state}"),
+        Event::Recorded { snapshot, state, .. } => {
+            note!("RECORDS {state} for snapshot {snapshot}").answers("records its state")
+        }
+        Event::Marked { from, .. } => note!("has the marker of {from}").answers("ends the channel"),
+        Event::Reported { snapshot, .. } => note!("has its whole part of snapshot {snapshot}"),
+        Event::Collected { .. } => Note::silent().answers("collected"),
+        Event::Complete { cut } => Note::fact(format!("snapshot {} is COMPLETE: {}", cut.snapshot, sum(cut))),
+        Event::Refused { why, .. } => note!("refuses it: {why}"),
+        Event::Link(LinkEvent::Overtook { from, .. }) => {
+            note!("lacks an earlier message of {from}").routine()
+        }
+        Event::Link(_) => Note::silent(),
+    };
+    note.major_if(matches!(event, Event::Complete { .. }))
 }
 
 /// `$90 + $100 + $10 in flight = $200`, or where the token is.
-pub(super) fn sum(cut: &Cut<Example>) -> String {
+fn sum(cut: &Cut<Example>) -> String {
     let (states, moving) = (cut.states(), cut.in_flight().iter().map(|cargo| cargo.worth()).sum::<u64>());
     if let [Example::Bank(_), ..] = states[..] {
         let total = states.iter().map(|state| state.worth()).sum::<u64>() + moving;
@@ -92,56 +104,34 @@ pub(super) fn say(response: &Response<Example>) -> String {
     }
 }
 
-/// The words of the film, which tells of the snapshots and leaves the application's steps to the arrows.
-#[derive(Debug)]
-pub(super) struct InFilm;
+/// Names the arrow of a message in a film.
+pub(super) fn arrow(packet: &Packet) -> Option<(String, Look)> {
+    Some(match packet {
+        Packet::Ack { .. } => ("ack".to_owned(), Look::Faint),
+        Packet::Data { body: body @ Body::Marker { .. }, .. } => (named(body), Look::Marker),
+        Packet::Data { body, .. } => (named(body), Look::Plain),
+    })
+}
 
-impl Captions<SnapshotNode> for InFilm {
-    fn event(&mut self, _: NodeId, _: &Step<'_, SnapshotNode>, event: &Event) -> Option<String> {
-        match event {
-            Event::Received { kept_by, .. } if kept_by.is_empty() => None,
-            Event::Sent { .. } | Event::Link(_) => None,
-            _ => caption(event),
-        }
-    }
-
-    fn request(&self, request: &Request<Pay>) -> Option<String> {
-        Some(ask(request))
-    }
-
-    fn response(&self, response: &Response<Example>) -> Option<String> {
-        Some(say(response))
-    }
-
-    fn message(&self, packet: &Packet) -> Option<(String, Look)> {
-        Some(match packet {
-            Packet::Ack { .. } => ("ack".to_owned(), Look::Faint),
-            Packet::Data { body: body @ Body::Marker { .. }, .. } => (named(body), Look::Marker),
-            Packet::Data { body, .. } => (named(body), Look::Plain),
-        })
-    }
-
-    fn snapshots(&self, step: &Step<'_, SnapshotNode>) -> Vec<InSnapshot> {
-        let What::Handled { input, effects, .. } = &step.what else { return Vec::new() };
-        // The first message that a step takes is the one that arrived. Those behind it had arrived earlier, and waited for it.
-        let mut is_first =
-            matches!(&**input, Input::Message(_, Packet::Data { body: Body::Application { .. }, .. }));
-        let name = |snapshot: &u64| format!("snapshot {snapshot}");
-        let mut parts = Vec::new();
-        for effect in &**effects {
-            match effect {
-                Effect::Event(Event::Began { snapshot, .. } | Event::Recorded { snapshot, .. }) => {
-                    parts.push(InSnapshot::State(name(snapshot)));
-                }
-                Effect::Event(Event::Received { kept_by, .. }) if std::mem::take(&mut is_first) => {
-                    parts.extend(kept_by.iter().map(name).map(InSnapshot::Message));
-                }
-                Effect::Event(Event::Complete { cut }) => {
-                    parts.push(InSnapshot::Complete(name(&cut.snapshot)))
-                }
-                _ => {}
+/// Says what a step adds to the lines that a film draws across the lanes.
+pub(super) fn snapshots(step: &Step<'_, SnapshotNode>) -> Vec<InSnapshot> {
+    let What::Handled { input, effects, .. } = &step.what else { return Vec::new() };
+    // The first message that a step takes is the one that arrived. Those behind it had arrived earlier, and waited for it.
+    let mut is_first =
+        matches!(&**input, Input::Message(_, Packet::Data { body: Body::Application { .. }, .. }));
+    let name = |snapshot: &u64| format!("snapshot {snapshot}");
+    let mut parts = Vec::new();
+    for effect in &**effects {
+        match effect {
+            Effect::Event(Event::Began { snapshot, .. } | Event::Recorded { snapshot, .. }) => {
+                parts.push(InSnapshot::State(name(snapshot)));
             }
+            Effect::Event(Event::Received { kept_by, .. }) if std::mem::take(&mut is_first) => {
+                parts.extend(kept_by.iter().map(name).map(InSnapshot::Message));
+            }
+            Effect::Event(Event::Complete { cut }) => parts.push(InSnapshot::Complete(name(&cut.snapshot))),
+            _ => {}
         }
-        parts
     }
+    parts
 }

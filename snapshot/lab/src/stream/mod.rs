@@ -12,7 +12,7 @@
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/Stream.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, has_place, link};
+use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, link};
 use synod_simulator::{Draws, Predicates, Sometimes, Tolerance};
 use synod_snapshot::stream::{
     Barriers, Config, Entry, Request, Response, Side, StreamEvent, StreamMessage, Watch,
@@ -21,7 +21,7 @@ use synod_telemetry::Narrator;
 
 use crate::{
     Invariants, Simulated, Usual,
-    film::{Captions, Holds, Roles},
+    film::{Captions, Described, Holds, Roles},
     summary::Summary,
 };
 
@@ -132,8 +132,8 @@ impl Simulated for Stream {
         words::label(message)
     }
 
-    fn caption(event: &StreamEvent) -> Option<String> {
-        words::caption(event)
+    fn describe(event: &StreamEvent) -> Note {
+        words::describe(event)
     }
 
     fn ask(request: &Request) -> String {
@@ -145,7 +145,13 @@ impl Simulated for Stream {
     }
 
     fn captions() -> Option<Box<dyn Captions<StreamNode>>> {
-        Some(Box::new(words::InFilm))
+        Some(Box::new(Described::<StreamNode> {
+            request: |request| Some(words::ask(request)),
+            response: |response| Some(words::say(response)),
+            message: words::arrow,
+            snapshots: words::snapshots,
+            ..Described::by(Self::describe)
+        }))
     }
 
     fn roles() -> Option<Box<dyn Roles<StreamNode>>> {

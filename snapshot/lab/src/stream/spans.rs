@@ -1,8 +1,8 @@
 //! Which trace in Jaeger the steps and messages of a stream belong to. Each checkpoint is a trace, with a row for each barrier and each
 //! copy, and so is each recovery. An entry belongs to the call that appended it, as far as no queue holds it up.
-use synod_protocol::{Effect, NodeId, link::Packet};
+use synod_protocol::{Effect, NodeId, Note, link::Packet};
 use synod_snapshot::stream::{Body, Request, StreamEvent, StreamMessage, Timer, View};
-use synod_telemetry::{Milestone, Narrator, Story, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story};
 
 use super::{StreamNode, words};
 
@@ -88,16 +88,8 @@ impl Narrator<StreamNode> for StreamNarrator {
         })
     }
 
-    fn verdict(&mut self, _: NodeId, event: &StreamEvent) -> Option<Verdict> {
-        Some(Verdict::says(match event {
-            StreamEvent::Arrived { is_held: true, .. } => "held behind the barrier",
-            StreamEvent::Arrived { is_stored: true, .. } => "stored in flight",
-            StreamEvent::BarrierQueued { behind: 1.., .. } => "waits in the queue",
-            StreamEvent::Blocked { .. } => "blocks the input",
-            StreamEvent::Aligned { .. } | StreamEvent::Overtook { is_first: true, .. } => "copies its state",
-            StreamEvent::Restored { .. } => "restored",
-            _ => return None,
-        }))
+    fn describe(&self, event: &StreamEvent) -> Note {
+        words::describe(event)
     }
 
     fn request_title(&self, request: &Request) -> String {

@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use serde_json::{Map, Value, json};
-use synod_protocol::{NodeId, Nodes, Step, Time};
+use synod_protocol::{NodeId, Nodes, Step, Time, note::Shown};
 use synod_snapshot::stream::StreamEvent;
 
 use super::{StreamNode, words};
@@ -42,7 +42,8 @@ impl Summary<StreamNode> for StreamSummary {
     }
 
     fn tell(&mut self, at: Time, node: NodeId, event: &StreamEvent) -> Option<Line> {
-        let mut is_told = self.complete == 0 && self.recoveries == 0 && !words::is_routine(event);
+        let note = words::describe(event);
+        let is_first = self.complete == 0 && self.recoveries == 0 && note.shown == Shown::Everywhere;
         match event {
             StreamEvent::Triggered { .. } => {
                 (self.triggered, self.blocking, self.blocked_now) = (at, None, Duration::ZERO)
@@ -58,20 +59,11 @@ impl Summary<StreamNode> for StreamSummary {
                 self.took += at - self.triggered;
                 self.blocked += self.blocked_now;
                 self.stored += checkpoint.stored;
-                return Some(Line::new(format!(
-                    "checkpoint {} is complete: {}",
-                    checkpoint.epoch,
-                    words::counted(checkpoint)
-                )));
             }
-            StreamEvent::Began { attempt, .. } if attempt.number > 1 => {
-                self.recoveries += 1;
-                is_told = true;
-            }
+            StreamEvent::Began { attempt, .. } if attempt.number > 1 => self.recoveries += 1,
             _ => {}
         }
-        let text = format!("{node} {}", words::caption(event)?);
-        Some(if is_told { Line::new(text) } else { Line::detail(text) })
+        Line::of(node, if is_first { note.major() } else { note })
     }
 
     fn summary(&self) -> Map<String, Value> {

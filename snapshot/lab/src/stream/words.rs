@@ -1,11 +1,11 @@
 //! Messages, events, requests and answers in a few words, and where the line of each checkpoint goes in a film.
-use synod_protocol::{Effect, Input, NodeId, Step, What, link::Packet};
+use synod_protocol::{Effect, Input, Note, Step, What, link::Packet, note};
 use synod_snapshot::stream::{
     Body, Checkpoint, Counts, Entry, Request, Response, Side, StreamEvent, StreamMessage,
 };
 
 use super::StreamNode;
-use crate::film::{Captions, InSnapshot, Look};
+use crate::film::{InSnapshot, Look};
 
 pub(super) fn label(message: &StreamMessage) -> String {
     match message {
@@ -22,53 +22,53 @@ pub(super) fn label(message: &StreamMessage) -> String {
     }
 }
 
-pub(super) fn caption(event: &StreamEvent) -> Option<String> {
-    Some(match event {
-        StreamEvent::Appended { offset } => format!("appends entry {offset}"),
-        StreamEvent::Arrived { offset, is_stored: true, .. } => {
-            format!("stores entry {offset}, which was IN FLIGHT")
+/// Films tell of the checkpoints, and leave the entries to the arrows.
+pub(super) fn describe(event: &StreamEvent) -> Note {
+    use StreamEvent::*;
+    let note = match event {
+        Appended { offset } => note!("appends entry {offset}").routine(),
+        Arrived { offset, is_stored: true, .. } => {
+            note!("stores entry {offset}, which was IN FLIGHT").answers("stored in flight")
         }
-        StreamEvent::Arrived { offset, is_held: true, .. } => {
-            format!("holds entry {offset} back, which came behind the barrier")
+        Arrived { offset, is_held: true, .. } => {
+            note!("holds entry {offset} back, which came behind the barrier")
+                .answers("held behind the barrier")
         }
-        StreamEvent::Processed { offset, .. } => format!("processes entry {offset}"),
-        StreamEvent::Triggered { epoch, offset } => {
-            format!("BEGINS checkpoint {epoch}, of {}", entries(*offset))
+        Processed { offset, .. } => note!("processes entry {offset}").routine(),
+        Triggered { epoch, offset } => {
+            note!("BEGINS checkpoint {epoch}, of {}", entries(*offset))
         }
-        StreamEvent::BarrierQueued { epoch, behind: behind @ 1.., .. } => {
-            format!("lets barrier {epoch} wait behind {}", entries(*behind))
+        BarrierQueued { epoch, behind: behind @ 1.., .. } => {
+            note!("lets barrier {epoch} wait behind {}", entries(*behind)).answers("waits in the queue")
         }
-        StreamEvent::Blocked { epoch, from } => {
-            format!("BLOCKS the input from {from} until the others have had barrier {epoch}")
+        Blocked { epoch, from } => {
+            note!("BLOCKS the input from {from} until the others have had barrier {epoch}")
+                .answers("blocks the input")
         }
-        StreamEvent::Aligned { epoch, items } => {
-            format!("COPIES its state for checkpoint {epoch}, with {}", entries(*items))
+        Aligned { epoch, items } => copies(format!("{epoch}, with {}", entries(*items))),
+        Overtook { epoch, is_first: true, queued, .. } => {
+            copies(format!("{epoch} at once, and the barrier overtakes {}", entries(*queued)))
         }
-        StreamEvent::Overtook { epoch, is_first: true, queued, .. } => {
-            format!(
-                "COPIES its state for checkpoint {epoch} at once, and the barrier overtakes {}",
-                entries(*queued)
-            )
+        Stored { epoch, in_flight: in_flight @ 1.., .. } => {
+            note!("writes copy {epoch} with {} in flight", entries(*in_flight))
         }
-        StreamEvent::Stored { epoch, in_flight: in_flight @ 1.., .. } => {
-            format!("writes copy {epoch} with {} in flight", entries(*in_flight))
+        Complete(it) => Note::fact(format!("checkpoint {} is COMPLETE: {}", it.epoch, counted(it))),
+        Began { attempt, offset, .. } if attempt.number > 1 => {
+            let (base, next) = (attempt.base, offset + 1);
+            note!("sends all BACK to checkpoint {base}, and reads its log again from entry {next}")
         }
-        StreamEvent::Complete(checkpoint) => {
-            format!("checkpoint {} is COMPLETE: {}", checkpoint.epoch, counted(checkpoint))
+        Restored { attempt, items, .. } if attempt.number > 1 => {
+            note!("goes back to checkpoint {}, with {}", attempt.base, entries(*items)).answers("restored")
         }
-        StreamEvent::Began { attempt, offset, .. } if attempt.number > 1 => {
-            format!(
-                "sends all BACK to checkpoint {}, and reads its log again from entry {}",
-                attempt.base,
-                offset + 1
-            )
-        }
-        StreamEvent::Restored { attempt, items, .. } if attempt.number > 1 => {
-            format!("goes back to checkpoint {}, with {}", attempt.base, entries(*items))
-        }
-        StreamEvent::Refused { why, .. } => format!("refuses it: {why}"),
-        _ => return None,
-    })
+        Restored { .. } => Note::silent().answers("restored"),
+        Refused { why, .. } => note!("refuses it: {why}"),
+        _ => Note::silent(),
+    };
+    note.major_if(matches!(event, Complete(_) | Began { .. }))
+}
+
+fn copies(checkpoint: String) -> Note {
+    note!("COPIES its state for checkpoint {checkpoint}").answers("copies its state")
 }
 
 fn entries(count: u64) -> String {
@@ -81,7 +81,7 @@ pub(super) fn counts(counts: &Counts) -> Vec<String> {
 }
 
 /// `12 entries, pairs k0=2 k1=6`
-pub(super) fn counted(Checkpoint { offset, stored, pairs, .. }: &Checkpoint) -> String {
+fn counted(Checkpoint { offset, stored, pairs, .. }: &Checkpoint) -> String {
     let stored = if *stored > 0 { format!(" ({stored} of them in flight)") } else { String::new() };
     let pairs =
         if pairs.is_empty() { "no pairs".to_owned() } else { format!("pairs {}", counts(pairs).join(" ")) };
@@ -114,66 +114,43 @@ pub(super) fn say(response: &Response) -> String {
     }
 }
 
-/// Whether the event is one of every entry, which says nothing about checkpoints.
-pub(super) fn is_routine(event: &StreamEvent) -> bool {
-    matches!(event, StreamEvent::Appended { .. } | StreamEvent::Processed { .. })
+/// Names the arrow of a message in a film.
+pub(super) fn arrow(message: &StreamMessage) -> Option<(String, Look)> {
+    let look = match message {
+        StreamMessage::Link(_, Packet::Ack { .. }) => Look::Faint,
+        StreamMessage::Link(_, Packet::Data { body: Body::Barrier { .. }, .. }) => Look::Marker,
+        _ => Look::Plain,
+    };
+    Some((label(message), look))
 }
 
-/// The words of the film, which tells of the checkpoints and leaves the entries to the arrows.
-#[derive(Debug)]
-pub(super) struct InFilm;
-
-impl Captions<StreamNode> for InFilm {
-    fn event(&mut self, _: NodeId, _: &Step<'_, StreamNode>, event: &StreamEvent) -> Option<String> {
-        caption(event).filter(|_| !is_routine(event))
-    }
-
-    fn request(&self, request: &Request) -> Option<String> {
-        Some(ask(request))
-    }
-
-    fn response(&self, response: &Response) -> Option<String> {
-        Some(say(response))
-    }
-
-    fn message(&self, message: &StreamMessage) -> Option<(String, Look)> {
-        let look = match message {
-            StreamMessage::Link(_, Packet::Ack { .. }) => Look::Faint,
-            StreamMessage::Link(_, Packet::Data { body: Body::Barrier { .. }, .. }) => Look::Marker,
-            _ => Look::Plain,
-        };
-        Some((label(message), look))
-    }
-
-    fn snapshots(&self, step: &Step<'_, StreamNode>) -> Vec<InSnapshot> {
-        let What::Handled { input, effects, view, .. } = &step.what else { return Vec::new() };
-        // The number of a checkpoint that was given up is used again.
-        let name = |epoch: u64| match view.attempt {
-            1 => format!("checkpoint {epoch}"),
-            attempt => format!("checkpoint {epoch}, attempt {attempt}"),
-        };
-        let arrived = match &**input {
-            Input::Message(_, StreamMessage::Link(_, Packet::Data { body: Body::Item(item), .. })) => {
-                Some(item.offset)
-            }
-            _ => None,
-        };
-        let part = |effect: &Effect<StreamNode>| match effect {
-            Effect::Event(
-                StreamEvent::Triggered { epoch, .. }
-                | StreamEvent::Aligned { epoch, .. }
-                | StreamEvent::Overtook { epoch, is_first: true, .. },
-            ) => Some(InSnapshot::State(name(*epoch))),
-            Effect::Event(StreamEvent::Arrived { offset, is_stored: true, .. })
-                if arrived == Some(*offset) =>
-            {
-                Some(InSnapshot::Message(name(view.epoch)))
-            }
-            Effect::Event(StreamEvent::Complete(checkpoint)) => {
-                Some(InSnapshot::Complete(name(checkpoint.epoch)))
-            }
-            _ => None,
-        };
-        effects.iter().filter_map(part).collect()
-    }
+/// Says what a step adds to the lines that a film draws across the lanes.
+pub(super) fn snapshots(step: &Step<'_, StreamNode>) -> Vec<InSnapshot> {
+    let What::Handled { input, effects, view, .. } = &step.what else { return Vec::new() };
+    // The number of a checkpoint that was given up is used again.
+    let name = |epoch: u64| match view.attempt {
+        1 => format!("checkpoint {epoch}"),
+        attempt => format!("checkpoint {epoch}, attempt {attempt}"),
+    };
+    let arrived = match &**input {
+        Input::Message(_, StreamMessage::Link(_, Packet::Data { body: Body::Item(item), .. })) => {
+            Some(item.offset)
+        }
+        _ => None,
+    };
+    let part = |effect: &Effect<StreamNode>| match effect {
+        Effect::Event(
+            StreamEvent::Triggered { epoch, .. }
+            | StreamEvent::Aligned { epoch, .. }
+            | StreamEvent::Overtook { epoch, is_first: true, .. },
+        ) => Some(InSnapshot::State(name(*epoch))),
+        Effect::Event(StreamEvent::Arrived { offset, is_stored: true, .. }) if arrived == Some(*offset) => {
+            Some(InSnapshot::Message(name(view.epoch)))
+        }
+        Effect::Event(StreamEvent::Complete(checkpoint)) => {
+            Some(InSnapshot::Complete(name(checkpoint.epoch)))
+        }
+        _ => None,
+    };
+    effects.iter().filter_map(part).collect()
 }

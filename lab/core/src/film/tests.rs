@@ -1,0 +1,163 @@
+//! An algorithm that only describes its events gets captions, roles, a story and rows from that one method.
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{Algorithm, Caller, ClientId, Effects, Event, Input, Never, Nodes, Observer, Time};
+use synod_simulator::Draws;
+use synod_telemetry::{Turn, Verdict};
+
+use super::*;
+use crate::summary::Storyteller;
+
+/// A node that does nothing, because the tests make up its steps. Its view is its role, if it shows one.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Voter;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Did {
+    Stood,
+    Refused,
+    GotVote(u64),
+    Won,
+    GaveUp,
+    Beat,
+}
+
+impl Event for Did {
+    fn name(&self) -> &'static str {
+        "did"
+    }
+
+    fn action(&self) -> Option<&'static str> {
+        None
+    }
+}
+
+impl Node for Voter {
+    type Config = ();
+    type Message = Never;
+    type Timer = ();
+    type Request = ();
+    type Response = ();
+    type Event = Did;
+    type Record = Never;
+    type Durable = ();
+    type View = Option<String>;
+
+    fn boot(_: NodeId, (): &(), (): (), _: &mut Effects<Self>) -> Self {
+        Voter
+    }
+    fn on_message(&mut self, _: NodeId, _: &Never, _: &mut Effects<Self>) {}
+    fn on_timer(&mut self, (): (), _: &mut Effects<Self>) {}
+    fn on_request(&mut self, _: Caller, (): &(), _: &mut Effects<Self>) {}
+    fn view(&self) -> Option<String> {
+        None
+    }
+}
+
+/// Describes its events if `DESCRIBES` is set.
+struct Vote<const DESCRIBES: bool>;
+
+impl<const DESCRIBES: bool> Algorithm for Vote<DESCRIBES> {
+    type Node = Voter;
+    const NAME: &'static str = "vote";
+
+    fn config(_: u32) {}
+}
+
+impl Simulated for Vote<true> {
+    fn request(_: ClientId, _: u64, _: &mut Draws) {}
+
+    fn describe(event: &Did) -> Note {
+        match event {
+            Did::Stood => Note::new("stands").stands("vote", "term", 4).detail(),
+            Did::Refused => Note::new("refuses n2").refuses("it voted for n1"),
+            Did::GotVote(term) => Note::silent().gets_vote(NodeId(*term as u32 - 1), term),
+            Did::Won => Note::new("LEADS TERM 4").leads("term", 4).major(),
+            Did::GaveUp => Note::new("gives up").resigns("hears no majority").major(),
+            Did::Beat => Note::new("beats").routine(),
+        }
+    }
+}
+
+impl Simulated for Vote<false> {
+    fn request(_: ClientId, _: u64, _: &mut Draws) {}
+
+    fn caption(event: &Did) -> Option<String> {
+        (*event == Did::Won).then(|| "wins".to_owned())
+    }
+}
+
+/// The vote for term 3 comes too late to count.
+const EVENTS: [Did; 7] =
+    [Did::Stood, Did::Refused, Did::GotVote(3), Did::GotVote(4), Did::Won, Did::Beat, Did::GaveUp];
+
+fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
+    let step = |(event, number): (Did, u64)| {
+        let (input, effects) = (Cow::Owned(Input::Timer(())), Cow::Owned(vec![Effect::Event(event)]));
+        let view = view.map(str::to_owned);
+        let what = What::Handled { clock: Time::ZERO, packet: None, input, effects, view };
+        Step { number, at: Time(number), place: Place::Node(NodeId(1)), what }
+    };
+    EVENTS.into_iter().zip(0..).map(step).collect()
+}
+
+/// Returns the captions of the film, and its roles without repetitions.
+fn filmed<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
+    let mut film = interpreter::<A>(&Header::new(A::NAME, 0, 3, Json::Null)).expect("there is one");
+    let (mut captions, mut roles) = (Vec::new(), Vec::new());
+    for step in steps(view) {
+        roles.push(film.step(&serde_json::to_vec(&step).expect("a step is JSON")).role);
+        captions.extend(film.caption());
+    }
+    roles.dedup();
+    (captions, roles)
+}
+
+fn story<A: Simulated<Node = Voter>>(is_verbose: bool) -> Vec<String> {
+    let mut teller = Storyteller::new(A::summary(), is_verbose);
+    for step in steps(None) {
+        teller.observe(&step, Nodes::new(&[])).expect("a story judges nothing");
+    }
+    let without_time =
+        |line: &String| line.trim_start().split_once("  ").expect("it has a time").1.to_owned();
+    teller.lines.text(is_verbose).iter().map(without_time).collect()
+}
+
+#[test]
+fn a_diagram_has_the_texts_without_reasons() {
+    let captions: Vec<String> = EVENTS.iter().filter_map(Vote::<true>::caption).collect();
+    assert_eq!(captions, ["stands", "refuses n2", "LEADS TERM 4", "beats", "gives up"]);
+}
+
+#[test]
+fn a_film_has_the_reasons_and_the_roles() {
+    let (captions, roles) = filmed::<Vote<true>>(None);
+    let resigns = "gives up and STOPS LEADING: it hears no majority";
+    assert_eq!(captions, ["stands", "refuses n2: it voted for n1", "LEADS TERM 4", resigns]);
+    let role = |name, rank| Some(Role::new(name, rank).of("term 4"));
+    assert_eq!(roles, [role("candidate", Rank::Tries), role("leader", Rank::Leads), None]);
+    assert_eq!(filmed::<Vote<true>>(Some("follower")).1, [None], "the role in a view counts more");
+}
+
+#[test]
+fn a_story_has_the_important_events_and_who_elected_the_leader() {
+    let all = ["n1 stands", "n1 leads term 4, elected by n3", "n1 hears no majority and gives up"];
+    assert_eq!(story::<Vote<true>>(true), all);
+    assert_eq!(story::<Vote<true>>(false), all[1..]);
+}
+
+#[test]
+fn traces_have_the_verdicts_and_the_turns() {
+    let (mut narrator, node) = (Vote::<true>::narrator(), NodeId(1));
+    assert_eq!(narrator.verdict(node, &Did::Refused), Some(Verdict::no("voted for n1")));
+    let asks = Turn::Asks { question: "vote", election: Some("term 4".to_owned()) };
+    assert_eq!(narrator.turn(node, &Did::Stood), Some(asks));
+    assert!(matches!(narrator.turn(node, &Did::Won), Some(Turn::Leads { term, .. }) if term == "term 04"));
+}
+
+#[test]
+fn an_algorithm_without_descriptions_keeps_its_captions_and_has_no_story() {
+    assert_eq!(filmed::<Vote<false>>(None), (vec!["wins".to_owned()], vec![None]));
+    assert_eq!(story::<Vote<false>>(true), [""; 0]);
+}

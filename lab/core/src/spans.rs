@@ -1,0 +1,73 @@
+//! Parts for a [`Narrator`], which groups the steps of a run into traces.
+use std::{collections::BTreeMap, fmt::Display};
+
+use synod_protocol::{Node, NodeId, Note};
+use synod_telemetry::{Milestone, Narrator, Story};
+
+/// The narrator of algorithms that have none of their own. It makes a trace for each call, each timer that fires, each life of a
+/// node, and each change of leader that the notes of events show.
+pub(crate) struct Services<N: Node> {
+    pub(crate) algorithm: &'static str,
+    pub(crate) describe: fn(&N::Event) -> Note,
+}
+
+impl<N: Node> Narrator<N> for Services<N> {
+    fn service(&self, node: NodeId) -> String {
+        format!("{}-{node}", self.algorithm)
+    }
+
+    fn describe(&self, event: &N::Event) -> Note {
+        (self.describe)(event)
+    }
+}
+
+/// Remembers the trace of the election or ballot that each node has under way.
+#[derive(Debug, Default)]
+pub struct Attempts {
+    /// The term or ballot of each node's attempt, and its trace.
+    current: BTreeMap<NodeId, (String, Story)>,
+    /// The attempt that each node's current one replaced, until [`began`](Attempts::began) ends its trace.
+    replaced: BTreeMap<NodeId, Story>,
+}
+
+impl Attempts {
+    /// Begins the trace of a node's attempt at this term or ballot.
+    pub fn begin(&mut self, node: NodeId, term: &dyn Display, title: String) -> Story {
+        let story = Story::attempt(node, title);
+        if let Some((_, before)) = self.current.insert(node, (term.to_string(), story.clone())) {
+            self.replaced.insert(node, before);
+        }
+        story
+    }
+
+    /// Returns the trace of the node's attempt.
+    pub fn current(&self, node: NodeId) -> Option<Story> {
+        self.current.get(&node).map(|(_, story)| story.clone())
+    }
+
+    /// Returns the trace of the node's attempt, if that is for this term or ballot.
+    pub fn of(&self, node: NodeId, term: &dyn Display) -> Option<Story> {
+        self.current.get(&node).filter(|(its, _)| *its == term.to_string()).map(|(_, story)| story.clone())
+    }
+
+    /// Returns the milestones of the event that begins an attempt. The attempt before it has timed out.
+    pub fn began(&mut self, node: NodeId) -> Vec<Milestone> {
+        let before = self.replaced.remove(&node).map(|story| Milestone::end(story, "timed out"));
+        before.into_iter().chain(self.current(node).map(Milestone::of)).collect()
+    }
+
+    /// Returns the milestones of an event that helps the node's attempt at this term or ballot, such as a vote.
+    pub fn mark(&self, node: NodeId, term: &dyn Display) -> Vec<Milestone> {
+        self.of(node, term).into_iter().map(Milestone::of).collect()
+    }
+
+    /// Returns the milestones of an event that ends the node's attempt with this outcome.
+    pub fn end(&mut self, node: NodeId, outcome: &'static str) -> Vec<Milestone> {
+        self.current.remove(&node).into_iter().map(|(_, story)| Milestone::end(story, outcome)).collect()
+    }
+
+    /// Forgets the attempt of a node that crashed. The crash ends its trace.
+    pub fn forget(&mut self, node: NodeId) {
+        self.current.remove(&node);
+    }
+}

@@ -1,0 +1,143 @@
+//! Works out who leads from the notes of events, for the story and the film of a run.
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use synod_film::{Rank, Role};
+use synod_protocol::{
+    Node, NodeId, Note, Place, Step, Time, What,
+    note::{Importance, RoleChange, Shown, Term},
+};
+
+use super::Line;
+
+/// Follows the candidates and the leaders of a run, and adds what it knows of them to lines and captions.
+#[derive(Debug, Default)]
+pub struct Leaders {
+    standings: BTreeMap<NodeId, Standing>,
+    candidacies: u64,
+    elected: Vec<Elected>,
+}
+
+/// An election that was won.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Elected {
+    /// When the node began to lead.
+    pub at: Time,
+    /// The new leader.
+    pub node: NodeId,
+    /// The term or ballot that it leads.
+    pub term: Term,
+}
+
+#[derive(Debug)]
+enum Standing {
+    Candidate { term: Term, since: Time, voters: Vec<NodeId> },
+    Leader(Term),
+}
+
+impl Leaders {
+    /// Sees each step before its events. A node that restarts is neither a candidate nor a leader.
+    pub fn watch<N: Node>(&mut self, step: &Step<'_, N>) {
+        if let (Place::Node(node), What::Booted { .. }) = (step.place, &step.what) {
+            self.standings.remove(&node);
+        }
+    }
+
+    /// Takes the note of an event. If the role of the node changes, this returns the one that it had.
+    fn follow(&mut self, at: Time, node: NodeId, note: &Note) -> Option<Standing> {
+        match note.role.as_ref()? {
+            RoleChange::Asks { term: Some(term), .. } => {
+                self.candidacies += 1;
+                let candidate = Standing::Candidate { term: term.clone(), since: at, voters: Vec::new() };
+                self.standings.insert(node, candidate)
+            }
+            RoleChange::GetsVote { voter, number } => {
+                if let Some(Standing::Candidate { term, voters, .. }) = self.standings.get_mut(&node)
+                    && term.number == *number
+                    && !voters.contains(voter)
+                {
+                    voters.push(*voter);
+                }
+                None
+            }
+            RoleChange::Leads(term) => {
+                self.elected.push(Elected { at, node, term: term.clone() });
+                self.standings.insert(node, Standing::Leader(term.clone()))
+            }
+            RoleChange::Asks { term: None, .. } | RoleChange::Resigns { .. } => self.standings.remove(&node),
+            _ => None,
+        }
+    }
+
+    /// Takes the note of an event, and returns its line in the story. The line says who elected a leader, and why a leader resigns.
+    pub fn line(&mut self, at: Time, node: NodeId, mut note: Note) -> Option<Line> {
+        let before = self.follow(at, node, &note);
+        let text = note.text.as_deref().filter(|_| note.importance != Importance::Minor)?;
+        let completed = match (&note.role, before) {
+            (Some(RoleChange::Leads(_)), Some(Standing::Candidate { since, voters, .. })) => {
+                let voters: Vec<String> = voters.iter().map(NodeId::to_string).collect();
+                match voters.is_empty() {
+                    true => (since == at).then(|| format!("{text}, alone")),
+                    false => Some(format!("{text}, elected by {}", voters.join(" "))),
+                }
+            }
+            (Some(RoleChange::Resigns { why }), Some(Standing::Leader(term))) => match *why == text {
+                true => Some(format!("{why} and gives up {term}")),
+                false => lacks_reason(&note).then(|| format!("{why} and {text}")),
+            },
+            _ => None,
+        };
+        if let Some(completed) = completed {
+            note.text = Some(completed.into());
+        }
+        Line::of(node, note)
+    }
+
+    /// Takes the note of an event, and returns its caption in a film. A leader that resigns always has a caption.
+    pub fn caption(&mut self, at: Time, node: NodeId, note: Note) -> Option<String> {
+        let before = self.follow(at, node, &note);
+        let (Some(RoleChange::Resigns { why }), Some(Standing::Leader(_))) = (&note.role, before) else {
+            return note.explained().filter(|_| note.shown == Shown::Everywhere);
+        };
+        let text = note.explained().unwrap_or_else(|| (*why).to_owned());
+        Some(match text.split_once(": ") {
+            Some((what, reason)) => format!("{what} and STOPS LEADING: {reason}"),
+            None if *why != text && lacks_reason(&note) => format!("{text} and STOPS LEADING: it {why}"),
+            None => format!("{text} and STOPS LEADING"),
+        })
+    }
+
+    /// Returns the role of a node that is a candidate or a leader.
+    pub(crate) fn role(&self, node: NodeId) -> Option<Role> {
+        Some(match self.standings.get(&node)? {
+            Standing::Candidate { term, .. } => Role::new("candidate", Rank::Tries).of(term),
+            Standing::Leader(term) => Role::new("leader", Rank::Leads).of(term),
+        })
+    }
+
+    /// Returns how often a node became a candidate.
+    pub fn candidacies(&self) -> u64 {
+        self.candidacies
+    }
+
+    /// Returns the elections that were won, in their order.
+    pub fn elected(&self) -> &[Elected] {
+        &self.elected
+    }
+
+    /// Lists these elections for `--json`, each as `{"at": 178000000, "term": 1, "leader": "n1"}`.
+    pub fn to_json(&self) -> Value {
+        let entry = |Elected { at, node, term }: &Elected| {
+            let number = term.number.parse::<u64>().map_or_else(|_| json!(term.number), Value::from);
+            json!({ "at": at, (term.unit): number, "leader": node.to_string() })
+        };
+        self.elected.iter().map(entry).collect()
+    }
+}
+
+/// Says whether a resignation needs its reason added. An event without a caption of its own is the reason itself: `learns of term 2`.
+fn lacks_reason(note: &Note) -> bool {
+    let has_colon = note.text.as_ref().is_some_and(|text| text.contains(':'));
+    note.shown != Shown::Nowhere && note.reason.is_none() && !has_colon
+}
