@@ -43,8 +43,10 @@ pub(super) fn text(found: &Counterexample, subject: &Subject, found_by: Option<&
 
 /// The crate `synod` re-exports the modules of all lab crates, so a test needs no other dependency to name their types.
 fn public_path(type_name: &str) -> String {
-    let is_lab_crate = |word: &str| word.starts_with("synod_") && word.ends_with("_lab::");
-    let words = type_name.split_inclusive(['<', ' ']).flat_map(|path| path.split_inclusive("::"));
+    let is_lab_crate =
+        |word: &str| word == "synod_lab_core::" || (word.starts_with("synod_") && word.ends_with("_lab::"));
+    let words =
+        type_name.split_inclusive(['<', '(', '[', '&', ' ']).flat_map(|path| path.split_inclusive("::"));
     words.map(|word| if is_lab_crate(word) { "synod::" } else { word }).collect()
 }
 
@@ -54,5 +56,7 @@ mod tests {
     fn types_of_lab_crates_are_named_through_synod() {
         let path = super::public_path("synod_a_b_lab::a::A<synod_a::b::B, my_lab::C, synod_c_lab::c::C>");
         assert_eq!(path, "synod::a::A<synod_a::b::B, my_lab::C, synod::c::C>");
+        let path = super::public_path("mine::A<synod_lab_core::load::Words, (synod_b_lab::b::B, u8)>");
+        assert_eq!(path, "mine::A<synod::load::Words, (synod::b::B, u8)>");
     }
 }
