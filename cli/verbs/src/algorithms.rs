@@ -41,7 +41,7 @@ pub(crate) fn listing(name: &str) -> Option<&'static Listing> {
 /// Says whether this is an algorithm of this repository, in a program that was built with only some of them.
 pub(crate) fn is_left_out(name: &str) -> bool {
     let is_ours = |name: &str| REPOSITORY.get().is_some_and(|repository| repository.names.contains(&name));
-    is_ours(name) && find(name).is_none() && all().iter().all(|entry| listing(entry.name()).is_some())
+    is_ours(name) && listing(name).is_none() && all().iter().all(|entry| listing(entry.name()).is_some())
 }
 
 pub(crate) fn other_names(name: &str) -> &'static [&'static str] {
