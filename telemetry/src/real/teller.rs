@@ -161,12 +161,19 @@ impl<N: Node> NodeTeller<N> {
             );
         }
 
+        // Only the step of a question has a use for a verdict, and the narrator may format a note to find one.
+        let is_asked = matches!(
+            &cause,
+            Cause::Message { question: Some(_), .. } | Cause::Message { note: Some(Note::Asks(_)), .. }
+        );
         // Events come first, because an answer carries the verdict that they give.
         let (mut events, mut verdict, mut records) = (Vec::new(), None, 0);
         for effect in effects {
             match effect {
                 Effect::Event(event) => {
-                    verdict = verdict.or_else(|| narrator.verdict(node, event));
+                    if is_asked && verdict.is_none() {
+                        verdict = narrator.verdict(node, event);
+                    }
                     if scope.context.is_sampled {
                         events.push((now, event.name(), fields(&scope, event)));
                     }
