@@ -6,7 +6,6 @@ mod architecture;
 mod tidy;
 mod docs;
 mod listed;
-mod mutants;
 
 // The crate with which tests start processes.
 #[cfg(unix)]

@@ -1,6 +1,6 @@
-//! What broke Raft when bugs were planted in it (`docs/bug-stories.md`) does not break it without them.
+//! The counterexamples of Raft's mutants (`docs/bug-stories.md`) violate nothing in the correct Raft.
 //!
-//! The tests are as `synod sweep` wrote them; `scripts/planted-bugs --stories tests/it/stories` makes them anew.
+//! `synod sweep` wrote these tests. `cargo x mutants NAME --stories tests/it/stories` writes the test of a mutant again.
 mod raft_acknowledged_before_sync;
 mod raft_log_not_compared;
 mod raft_minority_quorum;

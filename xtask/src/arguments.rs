@@ -8,6 +8,8 @@ pub(crate) enum Chore {
     Ci(Vec<&'static Step>),
     Fix,
     Comparison,
+    Synod { verb: String, algorithm: String, arguments: Vec<String> },
+    Mutants(Vec<String>),
 }
 
 /// Parses the command line. The error is one sentence about what is wrong.
@@ -16,7 +18,14 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Chore
     let words = arguments.iter().map(String::as_str).collect::<Vec<_>>();
     match words[..] {
         [] => Err("which chore?".into()),
+        ["mutants", ..] => Ok(Chore::Mutants(arguments[1..].to_vec())),
         ["--help" | "-h" | "help", ..] | [_, "--help" | "-h"] => Ok(Chore::Help),
+        [verb @ ("run" | "sweep" | "check"), ..] => Ok(Chore::Synod {
+            verb: verb.into(),
+            // The list of algorithms refuses an empty name, and tells the names that it knows.
+            algorithm: arguments.get(1).cloned().unwrap_or_default(),
+            arguments: arguments.iter().skip(2).cloned().collect(),
+        }),
         ["fix"] => Ok(Chore::Fix),
         ["comparison"] => Ok(Chore::Comparison),
         ["ci"] => Ok(Chore::Ci(STEPS.iter().collect())),
@@ -57,6 +66,14 @@ mod tests {
             steps("ci --skip test"),
             all.into_iter().filter(|name| *name != "test").collect::<Vec<_>>()
         );
+    }
+
+    #[test]
+    fn the_arguments_of_other_programs_are_passed_on() {
+        let parsed = |line: &str| parse(line.split(' ').map(str::to_owned));
+        let Ok(Chore::Synod { verb, algorithm, arguments }) = parsed("sweep 2pc --help") else { panic!() };
+        assert_eq!((&*verb, &*algorithm, arguments), ("sweep", "2pc", vec!["--help".to_owned()]));
+        assert!(matches!(parsed("mutants --help"), Ok(Chore::Mutants(rest)) if rest == ["--help"]));
     }
 
     #[test]

@@ -37,6 +37,7 @@ pub(crate) const STEPS: &[Step] = &[
         asks: "does each course lab give its solution all points, and its mistakes not? (minutes)",
         run: labs,
     },
+    Step { name: "mutants", asks: "are three planted bugs caught? (the commit picks them)", run: mutants },
     Step { name: "check", asks: "do the medium scopes of the model checker hold? (minutes)", run: check },
     Step {
         name: "conform",
@@ -115,6 +116,11 @@ fn labs() -> Result<()> {
     let package = "--quiet --locked --package synod-teaching --features grading-tests";
     must_hold(cargo(&format!("run {package} -- check --desk")).arg(target()?.join("labs")))?;
     must_hold(&mut cargo(&format!("test {package} --test it grading::")))
+}
+
+/// A sample builds the tests of one small crate. Sweeps are left out, because building `synod` in the copy takes minutes.
+fn mutants() -> Result<()> {
+    must_hold(Command::new(built_for_tests("synod-mutants")?).args(["--sample", "3"]))
 }
 
 /// The small scopes are among the tests, and the large ones have a script of their own.

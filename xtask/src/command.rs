@@ -2,14 +2,14 @@
 use std::{
     env, fmt,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, ExitCode},
 };
 
 use anyhow::{Context, Result, ensure};
 
 /// A program that this machine does not have, and where it comes from.
 #[derive(Debug)]
-pub(crate) struct Missing(pub(crate) &'static str);
+pub struct Missing(pub &'static str);
 
 impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -19,16 +19,57 @@ impl fmt::Display for Missing {
 
 impl std::error::Error for Missing {}
 
-pub(crate) fn cargo(line: &str) -> Command {
+/// A mistake in the command line.
+#[derive(Debug)]
+pub struct Usage(pub String);
+
+impl fmt::Display for Usage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Usage {}
+
+pub fn cargo(line: &str) -> Command {
     // The very cargo that runs this program is used, so that rustup does not choose a toolchain again.
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(line.split(' ')).current_dir(root());
     command
 }
 
+/// Prepares `cargo run OPTIONS --` in the user's folder, so that relative paths among the arguments keep their meaning.
+pub fn cargo_run(options: &str) -> Command {
+    let mut command = cargo(&format!("run {options} --manifest-path"));
+    command.arg(root().join("Cargo.toml")).arg("--").current_dir(".");
+    command
+}
+
+/// Lets the command take the place of this program, so that it gets the signals and gives the exit code.
+pub fn hand_over(command: &mut Command) -> Result<ExitCode> {
+    #[cfg(unix)]
+    let status = Err::<std::process::ExitStatus, _>(std::os::unix::process::CommandExt::exec(command));
+    #[cfg(not(unix))]
+    let status = command.status();
+    let code = status.with_context(|| format!("cannot start {command:?}"))?.code();
+    Ok(ExitCode::from(code.and_then(|code| u8::try_from(code).ok()).unwrap_or(1)))
+}
+
+/// Prints the error, and chooses the exit code for its kind.
+pub fn exit(result: Result<ExitCode>) -> ExitCode {
+    result.unwrap_or_else(|error| {
+        eprintln!("{error:#}");
+        ExitCode::from(match error {
+            _ if error.is::<Usage>() => 2,
+            _ if error.is::<Missing>() => 10,
+            _ => 1,
+        })
+    })
+}
+
 /// Runs the program as a release has it, without debug assertions and overflow checks. It is optimised little, and has only Raft: what
 /// more would take to build is longer than all that it is run for here.
-pub(crate) fn optimised(line: &str) -> Command {
+pub fn optimised(line: &str) -> Command {
     let program = "--package synod-cli --no-default-features --features raft";
     let mut command = cargo(&format!("run --quiet --locked --release {program} -- {line}"));
     command.env("CARGO_PROFILE_RELEASE_LTO", "off").env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "1");
@@ -36,7 +77,7 @@ pub(crate) fn optimised(line: &str) -> Command {
 }
 
 /// Has rustfmt go through the Rust files of the course labs, which belong to no package.
-pub(crate) fn rustfmt_of_labs() -> Result<Command> {
+pub fn rustfmt_of_labs() -> Result<Command> {
     let mut command = Command::new("rustfmt");
     let mut folders = vec![root().join("teaching/courses")];
     let mut files = Vec::new();
@@ -55,19 +96,19 @@ pub(crate) fn rustfmt_of_labs() -> Result<Command> {
 }
 
 /// Shows what the program prints, and fails if the program does.
-pub(crate) fn must_hold(command: &mut Command) -> Result<()> {
+pub fn must_hold(command: &mut Command) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot start {command:?}"))?;
     ensure!(status.success(), "{command:?} ended with {status}");
     Ok(())
 }
 
-pub(crate) fn root() -> &'static Path {
+pub fn root() -> &'static Path {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     here.parent().unwrap_or(here)
 }
 
 /// Where builds go: this program lies there as well.
-pub(crate) fn target() -> Result<PathBuf> {
+pub fn target() -> Result<PathBuf> {
     let executable = env::current_exe().context("cannot tell where this program lies")?;
     let target = executable.ancestors().nth(2).context("this program lies in no target folder")?;
     Ok(target.to_owned())
@@ -75,11 +116,10 @@ pub(crate) fn target() -> Result<PathBuf> {
 
 /// All tests. Every step that needs an unoptimised program takes it from this one build: for other packages, or without this
 /// feature, cargo would choose other features for third-party crates, and compile most crates again.
-pub(crate) const TESTS: &str =
-    "test --locked --workspace --features synod/spec,synod-cli/spec,synod-cli/nodes";
+pub const TESTS: &str = "test --locked --workspace --features synod/spec,synod-cli/spec,synod-cli/nodes";
 
-/// A program that is built with the tests: `synod`, `tlc`.
-pub(crate) fn built_for_tests(program: &str) -> Result<PathBuf> {
+/// A program that is built with the tests: `synod`, `tlc`, `synod-mutants`.
+pub fn built_for_tests(program: &str) -> Result<PathBuf> {
     must_hold(cargo(TESTS).args(["--quiet", "--no-run"]))?;
     Ok(target()?.join("debug").join(program))
 }

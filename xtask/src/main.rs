@@ -2,10 +2,10 @@
 use std::process::ExitCode;
 
 use anyhow::Result;
+use synod_xtask::{algorithms::Algorithms, command};
 
 mod arguments;
 mod ci;
-mod command;
 mod determinism;
 mod fix;
 mod licences;
@@ -18,6 +18,10 @@ The chores of the repository.
 Usage: cargo x <chore>
 
 Chores:
+  run NAME [ARGS]     `synod run NAME ARGS`, unoptimised; compiles only the family of this algorithm
+  sweep NAME [ARGS]   the same for `synod sweep`, optimised
+  check NAME [ARGS]   the same for `synod check`, optimised
+  mutants [NAME...]   plants bugs in a copy, and fails unless each is caught; see `cargo x mutants --help`
   ci                  everything that CI checks, in order, up to the first failure; writes nothing
                       outside target/
     --only a,b        these steps only
@@ -28,6 +32,7 @@ Chores:
   --help              this page
 
 Exit codes: 0 holds, 1 does not hold, 2 wrong usage, 10 the machine lacks something.
+run, sweep and check end with the exit code of `synod`.
 ";
 
 fn main() -> ExitCode {
@@ -38,24 +43,26 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    match run(chore) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("{error:#}");
-            ExitCode::from(if error.is::<command::Missing>() { 10 } else { 1 })
-        }
-    }
+    command::exit(run(chore))
 }
 
-fn run(chore: Chore) -> Result<()> {
+fn run(chore: Chore) -> Result<ExitCode> {
     match chore {
         Chore::Help => print!("{HELP}"),
         Chore::List => ci::STEPS.iter().for_each(|step| println!("{:12} {}", step.name, step.asks)),
         Chore::Ci(steps) => ci::run(&steps)?,
+        Chore::Synod { verb, algorithm, arguments } => {
+            let mut synod = Algorithms::read(command::root())?.synod(&verb, &algorithm)?;
+            return command::hand_over(synod.args(arguments));
+        }
+        Chore::Mutants(arguments) => {
+            let program = "--quiet --package synod-xtask --features mutants --bin synod-mutants";
+            return command::hand_over(command::cargo_run(program).args(arguments));
+        }
         Chore::Fix => fix::run()?,
         Chore::Comparison => {
             command::must_hold(&mut command::cargo("run --release -p synod-cli -- compare --page docs"))?;
         }
     }
-    Ok(())
+    Ok(ExitCode::SUCCESS)
 }
