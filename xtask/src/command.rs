@@ -67,13 +67,9 @@ pub fn exit(result: Result<ExitCode>) -> ExitCode {
     })
 }
 
-/// Runs the program as a release has it, without debug assertions and overflow checks. It is optimised little, and has only Raft: what
-/// more would take to build is longer than all that it is run for here.
+/// Runs the program as the README builds it.
 pub fn optimised(line: &str) -> Command {
-    let program = "--package synod-cli --no-default-features --features raft";
-    let mut command = cargo(&format!("run --quiet --locked --release {program} -- {line}"));
-    command.env("CARGO_PROFILE_RELEASE_LTO", "off").env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "1");
-    command
+    cargo(&format!("run --quiet --locked --release -- {line}"))
 }
 
 /// Has rustfmt go through the Rust files of the course labs, which belong to no package.

@@ -1,4 +1,4 @@
-//! Compiles the hot loops of an algorithm in a crate of their own choosing.
+//! Compiles the hot loops of an algorithm in its optimised lab crate.
 //!
 //! Generic code is compiled in the crate that names its types, at that crate's optimisation level. Most of the harness runs for
 //! milliseconds and takes seconds to optimise, so the list of algorithms is compiled without optimisation. The functions that sweeps
@@ -21,6 +21,7 @@ use crate::{Simulated, explore::Explored, moves, subject};
 /// Names the loops of timed runs, untimed runs and real nodes.
 pub fn simulated<A: Simulated>() {
     black_box(subject::seed::<A> as *const ());
+    black_box(crate::run::run::<A> as *const ());
     black_box(moves::violation::<A> as *const ());
     #[cfg(feature = "nodes")]
     black_box(crate::real::unbooted::<A> as *const ());

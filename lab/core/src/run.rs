@@ -91,6 +91,7 @@ pub enum RunError {
 ///
 /// # Errors
 /// The configuration makes no sense.
+#[inline(never)]
 pub fn run<A: Simulated>(
     config: &Config,
     node: &Value,

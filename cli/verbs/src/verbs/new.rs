@@ -154,6 +154,7 @@ fn write(folder: &Path, name: &str, dependency: &str) -> io::Result<()> {
 /// A file of the template with the names of this project.
 fn named(text: &str, name: &str, dependency: &str) -> String {
     text.replace("name = \"register\"", &format!("name = \"{name}\""))
+        .replace("package.register]", &format!("package.{name}]"))
         .replace(DEPENDENCY, dependency)
         .replace("-- run register`", &format!("-- run {name}`"))
         .replace("register::", &format!("{}::", name.replace('-', "_")))
