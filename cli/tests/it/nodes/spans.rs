@@ -235,7 +235,9 @@ fn variables_name_the_resource_and_choose_the_sampler_and_metrics_have_units() {
     // This sampler looks at the id of a trace, and not at the flag of its parent.
     put(&cluster, &[("traceparent", &traceparent("e", "01"))]);
     put(&cluster, &[("traceparent", &traceparent("1", "00"))]);
-    let group = eventually("metrics", || collector.groups("resourceMetrics").pop());
+    // The SDK exports a histogram once it has a sample.
+    let has_syncs = |group: &Json| group.to_string().contains(r#""synod.sync""#);
+    let group = eventually("metrics", || collector.groups("resourceMetrics").pop().filter(has_syncs));
     let (mut socket, mut page) =
         (TcpStream::connect(("127.0.0.1", cluster.port + 1)).expect("it listens"), String::new());
     socket
