@@ -41,7 +41,7 @@ impl<'a> Recorded<'a> {
             let exchange = self.exchange(at, question, to);
             let known = exchanges.iter_mut().find(|(whom, what, _)| (*whom, *what) == (to, *question));
             match known {
-                Some((_, _, known)) if known.got() < exchange.got() => *known = exchange,
+                Some((_, _, known)) if exchange.is_better_than(known) => *known = exchange,
                 Some(_) => {}
                 None => exchanges.push((to, question, exchange)),
             }
@@ -146,6 +146,12 @@ pub(super) fn lost(packet: &Span) -> Option<String> {
 }
 
 impl Exchange<'_> {
+    /// The copy of a question that got furthest counts. Among copies that got a yes, the asker acted on the first answer.
+    fn is_better_than(&self, other: &Self) -> bool {
+        let both_got_yes = self.yes == Some(true) && other.yes == Some(true);
+        self.got() > other.got() || both_got_yes && self.answered < other.answered
+    }
+
     /// How far the question got.
     fn got(&self) -> (bool, bool) {
         (self.answered.is_some(), self.there.is_some())
