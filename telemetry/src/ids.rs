@@ -1,10 +1,9 @@
 //! Ids that depend on the run and on nothing else: the same seed gives the same ids. What is exported live has ids of its own.
 #[cfg(feature = "grpc")]
-use std::{
-    fmt,
-    hash::{BuildHasher, RandomState},
-};
+use std::fmt;
+use std::hash::Hasher;
 
+use fnv::FnvHasher;
 use synod_protocol::PacketId;
 
 use crate::{
@@ -77,10 +76,7 @@ pub(crate) struct ExportIds {
 impl ExportIds {
     /// Draws random ids, which differ from export to export.
     pub(crate) fn new() -> ExportIds {
-        // Chance from the operating system, as hash maps get theirs.
-        let chance = RandomState::new();
-        let half = |which: u8| u128::from(chance.hash_one(which));
-        ExportIds { trace: half(1) << 64 | half(2), span: chance.hash_one(3_u8) }
+        ExportIds { trace: rand::random(), span: rand::random() }
     }
 
     /// Different ids stay different. (Zero is not an id.)
@@ -101,15 +97,29 @@ impl fmt::Display for ExportIds {
     }
 }
 
-/// FNV-1a. The standard library's hashes may change with its version.
+/// Hashes a text with FNV-1a, because the standard library's hashes may change with its version.
 pub(crate) fn hash(key: u64, text: &str) -> u64 {
-    let start = 0xcbf2_9ce4_8422_2325 ^ key;
-    text.bytes().fold(start, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+    let offset_basis = FnvHasher::default().finish();
+    let mut hasher = FnvHasher::with_key(offset_basis ^ key);
+    hasher.write(text.as_bytes());
+    hasher.finish()
 }
 
-/// The finaliser of SplitMix64.
+/// Scrambles a number with the finaliser of SplitMix64, which is a bijection.
 pub(crate) fn mix(mut bits: u64) -> u64 {
     bits = (bits ^ bits >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     bits = (bits ^ bits >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
     bits ^ bits >> 31
+}
+
+#[cfg(test)]
+mod tests {
+    use super::hash;
+
+    /// The ids in files and the ids that real nodes of different releases agree on follow from these values.
+    #[test]
+    fn the_hash_of_a_text_never_changes() {
+        assert_eq!(hash(0, "foobar"), 0x8594_4171_f739_67e8, "a test vector of FNV-1a");
+        assert_eq!(hash(7, "raft"), 0xf41b_cee4_45ad_10b1);
+    }
 }

@@ -1,19 +1,12 @@
-//! OTLP to a receiver that runs, over gRPC or HTTP: a Jaeger or any collector.
+//! Exports the spans of a run to Jaeger or any other OTLP collector, over gRPC or HTTP.
 //!
-//! Blocking: a runtime of one thread runs inside, so it is not for callers that run in one themselves.
-//! Nothing is lost in silence: what the receiver rejects is counted, and what it does not take at all is an error that
-//! says how much it has taken.
+//! An [`Exporter`] blocks on a tokio runtime of its own, so call it outside of async code. An export loses no span silently: it counts
+//! the spans that the collector rejects, and an error says how many spans arrived before it.
 use std::time::{Duration, Instant, SystemTime};
 
-use opentelemetry_proto::tonic::collector::trace::v1::{
-    ExportTraceServiceRequest, ExportTraceServiceResponse,
-};
+use opentelemetry_proto::tonic::collector::trace::v1::ExportTracePartialSuccess;
 use synod_protocol::Time;
 use thiserror::Error;
-use tokio::{
-    runtime::{Builder, Runtime},
-    time::{sleep, timeout},
-};
 use tonic::Code;
 
 use crate::{
@@ -24,7 +17,7 @@ use crate::{
 
 mod backoff;
 pub use backoff::Backoff;
-pub(crate) mod connection;
+pub(crate) mod client;
 mod environment;
 mod over_grpc;
 mod over_http;
@@ -37,44 +30,23 @@ pub use target::{Protocol, Target, TargetError};
 mod tls;
 
 use backoff::jittered;
-use connection::Connection;
-use refusal::{Refusal, told};
+use client::{Client, Payload};
+use refusal::{Refusal, printable};
 
-/// As protobuf. Receivers take 4 MiB as a rule.
+/// The largest request, as protobuf. Collectors usually take 4 MiB over gRPC, and 20 MiB over HTTP.
 const REQUEST_BYTES: usize = 2 << 20;
+/// The same limit for JSON, which is many times as long as protobuf, because `opentelemetry-otlp` indents it.
+const REQUEST_BYTES_FOR_JSON: usize = 512 << 10;
 
-/// A receiver may say as many different things of the spans that it takes. What it says after that is not kept.
+/// An export keeps at most this many different warnings of the collector.
 const MOST_WARNINGS: usize = 10;
 
-/// The kind of data in a request. The answers to both kinds have the same form.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Signal {
-    Traces,
-    #[cfg(feature = "nodes")]
-    Metrics,
-}
-
-impl Signal {
-    #[cfg(feature = "nodes")]
-    pub(crate) fn name(self) -> &'static str {
-        if self == Signal::Traces { "spans" } else { "metrics" }
-    }
-
-    fn grpc_method(self) -> &'static str {
-        match self {
-            Signal::Traces => "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
-            #[cfg(feature = "nodes")]
-            Signal::Metrics => "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export",
-        }
-    }
-}
-
-/// How long to wait for the other side.
+/// The timeouts of an exporter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Patience {
-    /// Also the time for trying again as long as nobody there has ever answered.
+    /// The timeout for connecting. It also limits the retries while the endpoint has never answered.
     pub connect: Duration,
-    /// For each attempt at a request.
+    /// The timeout for each attempt at a request.
     pub answer: Duration,
 }
 
@@ -87,28 +59,28 @@ impl Default for Patience {
 /// Why a run did not arrive, or not all of it.
 #[derive(Debug, Error)]
 pub enum ExportError {
-    /// The operator's fault.
+    /// The endpoint is invalid, and the operator has to correct it.
     #[error("{endpoint:?} is not an OTLP endpoint: {why}; it looks like http://127.0.0.1:4317")]
     BadEndpoint { endpoint: String, why: String },
-    /// May pass, once something listens there.
+    /// The endpoint has never answered. A retry may succeed once a collector listens there.
     #[error(
         "nothing takes OTLP over {} at {endpoint}: {why}; is Jaeger up, and is this its {} as a rule)?",
         way(.endpoint), port(.endpoint)
     )]
     Unreachable { endpoint: String, why: String },
-    /// May pass.
+    /// A request timed out. A retry may succeed.
     #[error(
         "{endpoint} gave no answer within {waited:?}, after {accepted} spans; is this its {} as a rule)?",
         port(.endpoint)
     )]
     NoAnswer { endpoint: String, waited: Duration, accepted: u64 },
-    /// The receiver's, or the way to it. May pass.
+    /// The collector or a proxy refused a request. `code` says whether a retry may succeed.
     #[error("{endpoint} refused spans, after {accepted} accepted ones: {code:?}: {why}{}", elsewhere(.endpoint, *.code))]
     Refused { endpoint: String, code: Code, why: String, accepted: u64 },
-    /// The receiver's fault: it accepted some spans and rejected others. Only [`Exporter::export`] returns this.
+    /// The collector accepted some spans and rejected others. Only [`Exporter::export`] returns this.
     #[error("{endpoint} accepted {accepted} spans and rejected {rejected}: {why}")]
     Rejected { endpoint: String, rejected: u64, why: String, accepted: u64 },
-    /// Ours, or the machine's.
+    /// The operating system refused a thread or another resource.
     #[error("the exporter cannot start: {0}")]
     Runtime(#[source] std::io::Error),
 }
@@ -122,7 +94,7 @@ fn port(endpoint: &str) -> &'static str {
     if way(endpoint) == "HTTP" { "HTTP port (4318" } else { "gRPC port (4317" }
 }
 
-/// Who does not know what an export is may be somebody else.
+/// A server that does not implement the export is probably no collector, so the message suggests the usual port.
 fn elsewhere(endpoint: &str, code: Code) -> String {
     match code {
         Code::Unimplemented => format!("; is this its {} as a rule)?", port(endpoint)),
@@ -130,44 +102,43 @@ fn elsewhere(endpoint: &str, code: Code) -> String {
     }
 }
 
-/// What became of the spans of an export.
+/// The result of an export.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delivery {
-    /// The id of this export. The receiver finds its spans by it, because their resources have it as `synod.run`.
+    /// The id of this export. The collector finds its spans by it, because their resources have it as `synod.run`.
     pub run: String,
     pub accepted: u64,
-    /// The spans that the receiver rejected, although it took the requests that they were in.
+    /// The spans that the collector rejected, although it took the requests that they were in.
     pub rejected: u64,
-    /// What the receiver said of it, each thing once.
+    /// The collector's warnings, without duplicates.
     pub warnings: Vec<String>,
-    /// Where the receiver has each change of leader.
+    /// The trace of each change of leader.
     pub leaders: Vec<Change>,
 }
 
-/// A change of leader, as the receiver has it.
+/// A change of leader, with the id of its trace at the collector.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// When it was over, in the time of the run.
+    /// The virtual time at which the new leader took over.
     pub at: Time,
     /// `term 04: n4 leads after n1`.
     pub title: String,
     pub trace: TraceId,
 }
 
-/// A connection to a receiver.
+/// A blocking OTLP exporter for the spans of recorded runs.
 #[derive(Debug)]
 pub struct Exporter {
     target: Target,
-    runtime: Runtime,
-    connection: Connection,
-    /// Whether the receiver has ever said anything.
+    client: Client,
+    /// Whether the collector has ever answered.
     has_answered: bool,
-    /// Those of the last export.
+    /// The ids of the last export.
     ids: Option<ExportIds>,
 }
 
 impl Exporter {
-    /// To `http://HOST:PORT`; the `http://` may be left out.
+    /// Connects to `http://HOST:PORT`; the `http://` may be left out.
     ///
     /// # Errors
     /// [`ExportError::BadEndpoint`] and [`ExportError::Unreachable`].
@@ -175,7 +146,7 @@ impl Exporter {
         Exporter::to(&Target::new(endpoint)?)
     }
 
-    /// Is this an endpoint that [`Exporter::connect`] could try? Before a long run, not after it.
+    /// Validates an endpoint without connecting, so that a caller can fail before a long run.
     ///
     /// # Errors
     /// [`ExportError::BadEndpoint`].
@@ -183,33 +154,34 @@ impl Exporter {
         Target::new(endpoint).map(drop)
     }
 
+    /// Connects with these timeouts.
+    ///
     /// # Errors
-    /// As of [`Exporter::connect`].
+    /// The same as for [`Exporter::connect`].
     pub fn connect_within(endpoint: &str, patience: Patience) -> Result<Exporter, ExportError> {
         Exporter::to(&Target { patience, ..Target::new(endpoint)? })
     }
 
+    /// Connects to a collector with all settings of a [`Target`].
+    ///
     /// # Errors
     /// [`ExportError::Unreachable`].
     pub fn to(target: &Target) -> Result<Exporter, ExportError> {
-        let runtime = Builder::new_current_thread().enable_all().build().map_err(ExportError::Runtime)?;
-        let connection = Connection::new(target);
-        let mut exporter =
-            Exporter { target: target.clone(), runtime, connection, has_answered: false, ids: None };
+        let client = Client::new(target).map_err(ExportError::Runtime)?;
+        let mut exporter = Exporter { target: target.clone(), client, has_answered: false, ids: None };
         exporter.open().map_err(|why| ExportError::Unreachable { endpoint: target.endpoint(), why })?;
         Ok(exporter)
     }
 
-    /// Connects. A receiver that is just starting refuses that at first, so it is tried again for a moment.
+    /// Connects, and retries for a moment, because a collector that is starting refuses connections.
     fn open(&mut self) -> Result<(), String> {
         let patience = self.target.patience.connect;
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
-            let opening = async { timeout(patience, self.connection.open()).await };
-            let refusal = match self.runtime.block_on(opening) {
-                Ok(Ok(())) => return Ok(()),
-                Ok(Err(refusal)) => refusal,
-                Err(_) => return Err(format!("it took longer than {patience:?}")),
+            let refusal = match self.client.connect(patience) {
+                Some(Ok(())) => return Ok(()),
+                Some(Err(refusal)) => refusal,
+                None => return Err(format!("it took longer than {patience:?}")),
             };
             match self.wait(&refusal, attempt, waited, Duration::MAX) {
                 Some(wait) => waited += wait,
@@ -219,8 +191,7 @@ impl Exporter {
         unreachable!("the waits come to an end")
     }
 
-    /// As [`deliver`](Exporter::deliver), for callers who want all or an error: the number of spans that the receiver accepted is that
-    /// of all spans.
+    /// Works like [`deliver`](Exporter::deliver), but a rejected span is an error. Returns the number of spans.
     ///
     /// # Errors
     /// Any but [`ExportError::BadEndpoint`].
@@ -233,13 +204,13 @@ impl Exporter {
         Err(ExportError::Rejected { endpoint, rejected, why, accepted })
     }
 
-    /// Sends all spans, so that the run ends at that moment: Jaeger's search looks at recent times only. A receiver that is busy is
+    /// Sends all spans, so that the run ends at that moment: Jaeger's search looks at recent times only. A collector that is busy is
     /// asked again ([`Backoff`]).
     ///
     /// The ids are this export's own, and not those of the run: Jaeger would put two exports of one run into the same traces.
     ///
     /// # Errors
-    /// The receiver did not take a request.
+    /// The collector did not take a request.
     pub fn deliver(&mut self, spans: &Spans, ends: SystemTime) -> Result<Delivery, ExportError> {
         let ids = ExportIds::new();
         self.ids = Some(ids);
@@ -250,14 +221,17 @@ impl Exporter {
         };
         let leaders = spans.leaders().map(change).collect();
         let mut delivery = Delivery { run: ids.to_string(), leaders, ..Delivery::default() };
-        for request in otlp::requests(spans, Epoch::ending_at(ends, spans), ids, REQUEST_BYTES) {
-            let sent = count(&request);
-            let partial = self.send(&request, delivery.accepted)?.partial_success.unwrap_or_default();
+        let epoch = Epoch::ending_at(ends, spans);
+        let is_json = self.target.is_json && self.target.protocol == Protocol::Http;
+        for batch in otlp::batches(spans, ids, if is_json { REQUEST_BYTES_FOR_JSON } else { REQUEST_BYTES }) {
+            let sent = batch.spans.len() as u64;
+            let payload = || Payload::Spans(&batch.resource, batch.span_data(epoch, ids));
+            let partial = self.send(&payload, delivery.accepted)?;
             let rejected = sent.min(u64::try_from(partial.rejected_spans).unwrap_or(0));
             delivery.accepted += sent - rejected;
             delivery.rejected += rejected;
-            // A receiver may also have something to say of spans that it took.
-            let said = told(&partial.error_message);
+            // A collector may also have something to say of spans that it took.
+            let said = printable(&partial.error_message);
             let is_new = !said.is_empty() && !delivery.warnings.contains(&said);
             if is_new && delivery.warnings.len() < MOST_WARNINGS {
                 delivery.warnings.push(said);
@@ -266,30 +240,29 @@ impl Exporter {
         Ok(delivery)
     }
 
-    /// Under which id the receiver has this trace of the run that was delivered last.
+    /// Returns the id that a trace of the last exported run has at the collector.
     pub fn trace(&self, trace: TraceId) -> Option<TraceId> {
         self.ids.map(|ids| ids.trace(trace))
     }
 
-    /// Sends a request, again and again until the receiver takes it or trying again is of no use.
-    fn send(
+    /// Sends a request, and retries until the collector takes it or a retry cannot help. Each attempt consumes a payload.
+    fn send<'a>(
         &mut self,
-        request: &ExportTraceServiceRequest,
+        payload: &dyn Fn() -> Payload<'a>,
         accepted: u64,
-    ) -> Result<ExportTraceServiceResponse, ExportError> {
+    ) -> Result<ExportTracePartialSuccess, ExportError> {
         let (began, patience) = (Instant::now(), self.target.patience.answer);
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
             let patience_now = patience.min(self.left(began));
-            let sending = async { timeout(patience_now, self.connection.send(request)).await };
-            let refusal = match self.runtime.block_on(sending) {
-                Ok(Ok(answer)) => {
+            let refusal = match self.client.send(payload(), patience_now) {
+                Some(Ok(answer)) => {
                     self.has_answered = true;
                     return Ok(answer);
                 }
-                Ok(Err(refusal)) => refusal,
-                // A receiver that is silent for so long is no collector, or another request would not help it.
-                Err(_) => {
+                Some(Err(refusal)) => refusal,
+                // A collector that is silent for so long is no collector, or another request would not help it.
+                None => {
                     let endpoint = self.target.endpoint();
                     return Err(ExportError::NoAnswer { endpoint, waited: patience, accepted });
                 }
@@ -317,7 +290,7 @@ impl Exporter {
     /// How much time there is for a request that was first sent at this moment.
     fn left(&self, began: Instant) -> Duration {
         let Target { patience, backoff, limit, .. } = &self.target;
-        // Otherwise a receiver that takes its time to refuse could be asked for minutes.
+        // Otherwise a collector that takes its time to refuse could be asked for minutes.
         let limit = limit.unwrap_or(patience.answer.saturating_add(backoff.in_all));
         limit.saturating_sub(began.elapsed())
     }
@@ -329,18 +302,13 @@ impl Exporter {
             // Perhaps there is no collector at all.
             backoff.in_all = backoff.in_all.min(patience.connect);
         }
-        // Who has answered before can be reached, even if the way there is gone for a moment.
+        // A collector that has answered before will probably be reachable again.
         let may_pass = refusal.may_pass || refusal.is_silence && self.has_answered;
         let asked = refusal.retry_after;
         let wait = backoff.wait(attempt, waited, asked).filter(|wait| may_pass && *wait <= left)?;
-        // Not sooner than the receiver asks for.
+        // The jitter must not undercut the delay that the collector asked for.
         let pause = jittered(wait).max(asked.unwrap_or_default());
-        self.runtime.block_on(async { sleep(pause).await });
+        self.client.sleep(pause);
         Some(wait)
     }
-}
-
-fn count(request: &ExportTraceServiceRequest) -> u64 {
-    let scopes = request.resource_spans.iter().flat_map(|resource| &resource.scope_spans);
-    scopes.map(|scope| scope.spans.len() as u64).sum()
 }

@@ -1,107 +1,121 @@
-//! Spans as OTLP's own structs, in requests of limited size.
-use opentelemetry_proto::tonic::{
-    collector::trace::v1::ExportTraceServiceRequest,
-    common::v1::{AnyValue, InstrumentationScope, KeyValue, any_value},
-    resource::v1::Resource,
-    trace::v1::{
-        ResourceSpans, ScopeSpans, Span as OtlpSpan, Status,
-        span::{Event as OtlpEvent, Link as OtlpLink, SpanKind},
-        status::StatusCode,
-    },
+//! Converts the spans of a run to the OpenTelemetry SDK's `SpanData`, in batches of limited size.
+//!
+//! The spans are finished and have their ids, so they need no `Tracer`: an exporter takes them as they are.
+use std::time::{Duration, UNIX_EPOCH};
+
+use opentelemetry::{
+    InstrumentationScope, KeyValue,
+    trace::{self as api, SpanContext, SpanKind, Status, TraceFlags, TraceState},
 };
-use prost::Message as _;
+use opentelemetry_sdk::{
+    Resource,
+    trace::{SpanData, SpanEvents, SpanLinks},
+};
 
 use crate::{
     attribute::{Attribute, Value, key},
     ids::ExportIds,
     resource::{SCOPE, VERSION, by_service, resource},
-    span::{Epoch, Kind, Link, Span, Spans, TraceId},
+    span::{Epoch, Event, Kind, Link, Span, SpanId, Spans, TraceId},
 };
 
-/// All spans, service by service: each request is one service's, and about that long at most (a span
-/// that is longer goes alone).
-pub(crate) fn requests(
-    spans: &Spans,
-    epoch: Epoch,
-    ids: ExportIds,
-    bytes: usize,
-) -> impl Iterator<Item = ExportTraceServiceRequest> {
-    spans.services.iter().zip(by_service(spans)).flat_map(move |(service, its_spans)| {
-        let mut its_spans =
-            its_spans.into_iter().map(move |(trace, span)| span_of(trace, span, epoch, ids)).peekable();
-        std::iter::from_fn(move || {
-            let mut batch = vec![its_spans.next()?];
-            let mut length = batch[0].encoded_len();
-            while let Some(span) = its_spans.next_if(|next| length + next.encoded_len() <= bytes) {
-                length += span.encoded_len();
-                batch.push(span);
+/// The spans of one request. They belong to one service, because the SDK exports one resource at a time.
+pub(crate) struct Batch<'a> {
+    pub(crate) resource: Resource,
+    pub(crate) spans: Vec<(TraceId, &'a Span)>,
+}
+
+/// Splits a run into batches that take about `bytes` at most as protobuf. A larger span has a batch of its own.
+pub(crate) fn batches(spans: &Spans, ids: ExportIds, bytes: usize) -> Vec<Batch<'_>> {
+    let mut batches = Vec::new();
+    for (service, its_spans) in spans.services.iter().zip(by_service(spans)) {
+        let mut attributes = key_values(&resource(spans, service), ids);
+        attributes.push(KeyValue::new(key::RUN, ids.to_string()));
+        let resource = Resource::builder_empty().with_attributes(attributes).build();
+        let mut room = 0;
+        for (trace, span) in its_spans {
+            let size = size(span);
+            if size > room {
+                batches.push(Batch { resource: resource.clone(), spans: Vec::new() });
+                room = bytes;
             }
-            let run = Attribute::new(key::RUN, ids.to_string());
-            let resource = resource(spans, service).into_iter().chain([run]);
-            Some(request(resource.map(|attribute| key_value(&attribute, ids)).collect(), batch))
-        })
-    })
-}
-
-fn request(attributes: Vec<KeyValue>, spans: Vec<OtlpSpan>) -> ExportTraceServiceRequest {
-    let scope =
-        InstrumentationScope { name: SCOPE.to_owned(), version: VERSION.to_owned(), ..Default::default() };
-    let scope_spans = ScopeSpans { scope: Some(scope), spans, ..Default::default() };
-    let resource = Resource { attributes, ..Default::default() };
-    let resource_spans =
-        ResourceSpans { resource: Some(resource), scope_spans: vec![scope_spans], ..Default::default() };
-    ExportTraceServiceRequest { resource_spans: vec![resource_spans] }
-}
-
-fn span_of(trace: TraceId, span: &Span, epoch: Epoch, ids: ExportIds) -> OtlpSpan {
-    let key_values = |attributes: &[Attribute]| attributes.iter().map(|it| key_value(it, ids)).collect();
-    let kind = match span.kind {
-        Kind::Internal => SpanKind::Internal,
-        Kind::Producer => SpanKind::Producer,
-        Kind::Consumer => SpanKind::Consumer,
-    };
-    let event = |event: &crate::span::Event| OtlpEvent {
-        time_unix_nano: epoch.nanos(event.at),
-        name: event.name.to_string(),
-        attributes: key_values(&event.attributes),
-        ..Default::default()
-    };
-    let link = |link: &Link| OtlpLink {
-        trace_id: ids.trace(link.trace).0.to_be_bytes().to_vec(),
-        span_id: ids.span(link.span).0.to_be_bytes().to_vec(),
-        ..Default::default()
-    };
-    OtlpSpan {
-        trace_id: ids.trace(trace).0.to_be_bytes().to_vec(),
-        span_id: ids.span(span.id).0.to_be_bytes().to_vec(),
-        parent_span_id: span.parent.map_or_else(Vec::new, |parent| ids.span(parent).0.to_be_bytes().to_vec()),
-        name: span.name.clone(),
-        kind: kind.into(),
-        start_time_unix_nano: epoch.nanos(span.start),
-        end_time_unix_nano: epoch.nanos(span.end),
-        attributes: key_values(&span.attributes),
-        events: span.events.iter().map(event).collect(),
-        links: span.links.iter().map(link).collect(),
-        status: span.error.clone().map(|message| Status { message, code: StatusCode::Error.into() }),
-        ..Default::default()
-    }
-}
-
-fn key_value(attribute: &Attribute, ids: ExportIds) -> KeyValue {
-    let value = match &attribute.value {
-        // This attribute names another trace of the run, whose id is different in each export.
-        Value::Text(text) if attribute.key == key::TRACE => {
-            let trace = u128::from_str_radix(text, 16).map(|id| ids.trace(TraceId(id)).to_string());
-            any_value::Value::StringValue(trace.unwrap_or_else(|_| text.to_string()))
+            room = room.saturating_sub(size);
+            batches.last_mut().expect("the first span begins a batch").spans.push((trace, span));
         }
-        Value::Text(text) => any_value::Value::StringValue(text.to_string()),
-        Value::Number(number) => any_value::Value::IntValue(*number),
-        Value::Decimal(decimal) => any_value::Value::DoubleValue(*decimal),
-        Value::Truth(truth) => any_value::Value::BoolValue(*truth),
-    };
-    KeyValue {
-        key: attribute.key.to_string(),
-        value: Some(AnyValue { value: Some(value) }),
-        ..Default::default()
     }
+    batches
+}
+
+/// Estimates the length of a span as protobuf, rounding up. The constants cover ids, times, keys and lengths.
+fn size(span: &Span) -> usize {
+    let attribute = |attribute: &Attribute| match &attribute.value {
+        Value::Text(text) => 20 + attribute.key.len() + text.len(),
+        _ => 20 + attribute.key.len(),
+    };
+    let attributes = |attributes: &[Attribute]| attributes.iter().map(attribute).sum::<usize>();
+    let events = span.events.iter().map(|event| 20 + event.name.len() + attributes(&event.attributes));
+    let texts = span.name.len() + span.error.as_ref().map_or(0, String::len);
+    90 + texts + attributes(&span.attributes) + events.sum::<usize>() + 40 * span.links.len()
+}
+
+/// Names this crate as the source of spans and metrics.
+pub(crate) fn scope() -> InstrumentationScope {
+    InstrumentationScope::builder(SCOPE).with_version(VERSION).build()
+}
+
+impl Batch<'_> {
+    pub(crate) fn span_data(&self, epoch: Epoch, ids: ExportIds) -> Vec<SpanData> {
+        self.spans.iter().map(|(trace, span)| span_data(*trace, span, epoch, ids)).collect()
+    }
+}
+
+fn span_data(trace: TraceId, span: &Span, epoch: Epoch, ids: ExportIds) -> SpanData {
+    let time = |at| UNIX_EPOCH + Duration::from_nanos(epoch.nanos(at));
+    let context = |trace: TraceId, span: SpanId| {
+        let (trace, span) = (ids.trace(trace).0.into(), ids.span(span).0.into());
+        SpanContext::new(trace, span, TraceFlags::SAMPLED, false, TraceState::NONE)
+    };
+    let event =
+        |it: &Event| api::Event::new(it.name.clone(), time(it.at), key_values(&it.attributes, ids), 0);
+    let link = |link: &Link| api::Link::with_context(context(link.trace, link.span));
+    let (mut events, mut links) = (SpanEvents::default(), SpanLinks::default());
+    events.events = span.events.iter().map(event).collect();
+    links.links = span.links.iter().map(link).collect();
+    SpanData {
+        span_context: context(trace, span.id),
+        parent_span_id: span.parent.map_or(api::SpanId::INVALID, |parent| ids.span(parent).0.into()),
+        parent_span_is_remote: false,
+        span_kind: match span.kind {
+            Kind::Internal => SpanKind::Internal,
+            Kind::Producer => SpanKind::Producer,
+            Kind::Consumer => SpanKind::Consumer,
+        },
+        name: span.name.clone().into(),
+        start_time: time(span.start),
+        end_time: time(span.end),
+        attributes: key_values(&span.attributes, ids),
+        dropped_attributes_count: 0,
+        events,
+        links,
+        status: span.error.clone().map_or(Status::Unset, Status::error),
+        instrumentation_scope: scope(),
+    }
+}
+
+fn key_values(attributes: &[Attribute], ids: ExportIds) -> Vec<KeyValue> {
+    let key_value = |attribute: &Attribute| {
+        let value: opentelemetry::Value = match &attribute.value {
+            // This attribute names another trace of the run, whose id is different in each export.
+            Value::Text(text) if attribute.key == key::TRACE => {
+                let trace = u128::from_str_radix(text, 16).map(|id| ids.trace(TraceId(id)).to_string());
+                trace.unwrap_or_else(|_| text.to_string()).into()
+            }
+            Value::Text(text) => text.clone().into(),
+            Value::Number(number) => (*number).into(),
+            Value::Decimal(decimal) => (*decimal).into(),
+            Value::Truth(truth) => (*truth).into(),
+        };
+        KeyValue::new(attribute.key.clone(), value)
+    };
+    attributes.iter().map(key_value).collect()
 }

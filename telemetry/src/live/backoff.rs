@@ -1,8 +1,7 @@
-//! How long to wait before a request is sent again that a receiver did not take.
-use std::{
-    hash::{BuildHasher, RandomState},
-    time::Duration,
-};
+//! Exponential backoff between the attempts at a request.
+//!
+//! The retry loop of `opentelemetry-otlp` is private to its exporters, so it cannot serve the generated gRPC client.
+use std::time::Duration;
 
 /// Waits between the attempts at one request: each twice as long as the one before, and never shorter than the receiver asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,10 +39,9 @@ impl Backoff {
 
 const MOST_ATTEMPTS: u32 = 100;
 
-/// Between half of it and all of it, so that those who were turned away together do not come back together.
+/// Shortens a wait by up to a half at random, so that clients that were refused together do not retry together.
 pub(super) fn jittered(wait: Duration) -> Duration {
-    let share = RandomState::new().hash_one(wait) % 1_000;
-    wait / 2 + wait / 2_000 * share as u32
+    wait / 2 + wait / 2_000 * rand::random_range(0..1_000)
 }
 
 #[cfg(test)]

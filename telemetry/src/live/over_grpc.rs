@@ -1,96 +1,159 @@
-//! OTLP over gRPC: one call with one message, and an answer whose status stands in headers, as a rule after the message.
+//! OTLP over gRPC, with the tonic clients that `opentelemetry-proto` generates.
 //!
-//! This is all of gRPC that an exporter needs, as its protocol over HTTP/2 has it.
-use http_body_util::Full;
-use hyper::{
-    Request,
-    body::Bytes,
-    header::{CONTENT_TYPE, HeaderMap, TE, USER_AGENT},
+//! The gRPC exporter of `opentelemetry-otlp` wraps the same clients, but returns neither the count of rejected spans nor the collector's
+//! status. An export reports both.
+use std::future::ready;
+
+use http_body_util::{BodyExt, Full};
+use hyper::{HeaderMap, Request, Response};
+use opentelemetry_proto::{
+    tonic::collector::trace::v1::{
+        ExportTracePartialSuccess as Partial, ExportTraceServiceRequest,
+        trace_service_client::TraceServiceClient,
+    },
+    transform::trace::tonic::group_spans_by_resource_and_scope,
 };
-use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceResponse;
-use prost::Message;
-use tonic::{Code, metadata::MetadataMap};
+use tonic::{
+    Code, Extensions, Status,
+    body::Body,
+    codec::CompressionEncoding,
+    metadata::MetadataMap,
+    transport::{Channel, Endpoint},
+};
+use tonic_types::StatusExt;
+use tower::{ServiceExt, service_fn, util::BoxService};
 
 use super::{
-    Signal,
-    connection::Answer,
-    over_http,
-    refusal::{Refusal, RpcStatus, told},
-    target::{AGENT, Target, gzipped, unescaped},
+    client::{Outcome, Payload, socket},
+    refusal::{Answer, Refusal, printable},
+    target::{AGENT, Target},
 };
 
-/// Before each message stand a byte that says whether it is compressed, and four for its length.
-const PREFIX: usize = 5;
+const STATUS: &str = "grpc-status";
+const DETAILS: &str = "grpc-status-details-bin";
 
-pub(super) fn request(
-    target: &Target,
-    signal: Signal,
-    message: Vec<u8>,
-) -> Result<Request<Full<Bytes>>, Refusal> {
-    let message = if target.compresses { gzipped(&message) } else { message };
-    let mut body = vec![u8::from(target.compresses)];
-    // Requests are of 2 MiB at most, or have one span.
-    body.extend(u32::try_from(message.len()).unwrap_or(u32::MAX).to_be_bytes());
-    body.extend(message);
-
-    let mut uri = target.uri.clone().into_parts();
-    uri.path_and_query = signal.grpc_method().parse().ok();
-    let uri = hyper::Uri::from_parts(uri).map_err(|error| Refusal::unable(error.to_string()))?;
-    let mut request = Request::post(uri);
-    if target.compresses {
-        request = request.header("grpc-encoding", "gzip");
-    }
-    let mut request =
-        request.body(Full::new(body.into())).map_err(|error| Refusal::unable(error.to_string()))?;
-    let headers = request.headers_mut();
-    headers.extend(target.headers.clone());
-    headers.insert(USER_AGENT, AGENT);
-    headers.insert(TE, hyper::header::HeaderValue::from_static("trailers"));
-    headers.insert(CONTENT_TYPE, hyper::header::HeaderValue::from_static("application/grpc"));
-    Ok(request)
+#[derive(Debug)]
+pub(super) struct Grpc {
+    target: Target,
+    channel: Option<Channel>,
 }
 
-/// What the receiver made of the request.
-pub(super) fn taken(answer: &Answer) -> Result<ExportTraceServiceResponse, Refusal> {
-    let kind = answer.content_type();
-    // An answer without a message has its status before the body, where it has none.
-    let Some(headers) =
-        [&answer.trailers, &answer.headers].into_iter().find(|it| it.contains_key("grpc-status"))
-    else {
+impl Grpc {
+    pub(super) fn new(target: &Target) -> Grpc {
+        Grpc { target: target.clone(), channel: None }
+    }
+
+    pub(super) async fn connect(&mut self) -> Result<(), Refusal> {
+        self.channel = Some(self.open().await?);
+        Ok(())
+    }
+
+    async fn open(&self) -> Result<Channel, Refusal> {
+        // The connector knows the address and adds TLS. With `https` here, tonic would try to add TLS of its own.
+        let endpoint = Endpoint::from_static("http://collector").origin(self.target.uri.clone());
+        let endpoint = endpoint.user_agent(AGENT).map_err(|error| Refusal::of_transport(&error))?;
+        let target = self.target.clone();
+        let connector = service_fn(move |_| socket(target.clone()));
+        endpoint.connect_with_connector(connector).await.map_err(|error| Refusal::of_transport(&error))
+    }
+
+    pub(super) async fn send(&mut self, payload: Payload<'_>) -> Outcome {
+        // The channel is put back only after an answer, so a connection that broke or timed out is not used again.
+        let channel = match self.channel.take() {
+            Some(channel) => channel,
+            None => self.open().await?,
+        };
+        let outcome = self.call(channel.clone(), payload).await.map_err(|status| refusal(&status));
+        if !outcome.as_ref().is_err_and(|refusal| refusal.is_silence) {
+            self.channel = Some(channel);
+        }
+        outcome.map(Option::unwrap_or_default)
+    }
+
+    async fn call(&self, channel: Channel, payload: Payload<'_>) -> Result<Option<Partial>, Status> {
+        let service = BoxService::new(service_fn(move |request| checked(channel.clone(), request)));
+        // The clients have this method in common, but no trait.
+        macro_rules! compressing {
+            ($client:expr) => {
+                match self.target.compresses {
+                    true => $client.send_compressed(CompressionEncoding::Gzip),
+                    false => $client,
+                }
+            };
+        }
+        let response = match payload {
+            Payload::Spans(resource, spans) => {
+                let resource_spans = group_spans_by_resource_and_scope(spans, &resource.into());
+                let request = self.request(ExportTraceServiceRequest { resource_spans });
+                compressing!(TraceServiceClient::new(service)).export(request).await?
+            }
+            #[cfg(feature = "nodes")]
+            Payload::EncodedSpans(spans) => {
+                let method = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
+                let method = hyper::http::uri::PathAndQuery::from_static(method);
+                let mut client = compressing!(tonic::client::Grpc::new(service));
+                client.ready().await.map_err(|refusal| Status::from_error(refusal.into()))?;
+                client.unary(self.request(spans), method, tonic_prost::ProstCodec::default()).await?
+            }
+            #[cfg(feature = "nodes")]
+            Payload::Metrics(metrics) => {
+                use opentelemetry_proto::tonic::collector::metrics::v1::{
+                    ExportMetricsServiceRequest, metrics_service_client::MetricsServiceClient,
+                };
+                let request = self.request(ExportMetricsServiceRequest::from(metrics));
+                compressing!(MetricsServiceClient::new(service)).export(request).await?;
+                return Ok(None);
+            }
+        };
+        Ok(response.into_inner().partial_success)
+    }
+
+    fn request<T>(&self, message: T) -> tonic::Request<T> {
+        let headers = MetadataMap::from_headers(self.target.headers.clone());
+        tonic::Request::from_parts(headers, Extensions::new(), message)
+    }
+}
+
+/// Sends a request, and hands the answer to tonic only if it is one of gRPC. tonic would read the error page of a proxy as a broken
+/// message, and so lose an HTTP status that asks for a retry.
+async fn checked(channel: Channel, request: Request<Body>) -> Result<Response<Body>, Refusal> {
+    let response = channel.oneshot(request).await.map_err(|error| Refusal::of_transport(&error))?;
+    grpc_response(Answer::read(response).await?)
+}
+
+fn grpc_response(answer: Answer) -> Result<Response<Body>, Refusal> {
+    if !answer.headers.contains_key(STATUS) && !answer.trailers.contains_key(STATUS) {
+        let kind = answer.content_type();
         return Err(match answer.status.is_success() {
             true if kind.starts_with("application/grpc") => {
                 Refusal::broken("its answer ended before its status".to_owned())
             }
             true => Refusal::stranger(format!("it answers with {kind:?} and not as gRPC does")),
-            false => over_http::refused(answer),
+            false => Refusal::of_http(&answer),
         });
-    };
-    match Code::from_bytes(headers["grpc-status"].as_bytes()) {
-        Code::Ok => message_in(&answer.body).ok_or_else(|| {
-            Refusal::said(Code::Internal, "its answer cannot be read".to_owned(), false, None)
-        }),
-        code => Err(refused(code, headers)),
     }
+    let trailers = ready(Some(Ok(with_valid_details(answer.trailers))));
+    let mut response = Response::new(Body::new(Full::new(answer.body).with_trailers(trailers)));
+    *response.headers_mut() = with_valid_details(answer.headers);
+    Ok(response)
 }
 
-fn message_in(body: &[u8]) -> Option<ExportTraceServiceResponse> {
-    let (prefix, message) = body.split_at_checked(PREFIX)?;
-    // The request does not say that it reads anything compressed.
-    if prefix[0] != 0 { None } else { ExportTraceServiceResponse::decode(message).ok() }
+/// Removes the details of a status unless they are base64, because tonic panics on anything else.
+fn with_valid_details(headers: HeaderMap) -> HeaderMap {
+    let mut metadata = MetadataMap::from_headers(headers);
+    if metadata.get_bin(DETAILS).is_some_and(|details| details.to_bytes().is_err()) {
+        metadata.remove_bin(DETAILS);
+    }
+    metadata.into_headers()
 }
 
-/// OTLP's specification names the codes after which the same request may be taken. A receiver that is exhausted comes back only if it says
-/// when.
-fn refused(code: Code, headers: &HeaderMap) -> Refusal {
-    let message = headers.get("grpc-message").map_or(&b""[..], |value| value.as_bytes());
-    let message = String::from_utf8_lossy(message);
-    let message =
-        unescaped(&message).map_or(message.to_string(), |it| String::from_utf8_lossy(&it).into_owned());
-    let details = MetadataMap::from_headers(headers.clone());
-    let details = details.get_bin("grpc-status-details-bin").and_then(|value| value.to_bytes().ok());
-    let status = details.and_then(|details| RpcStatus::decode(details).ok());
-    let retry_after = status.and_then(|status| status.retry_delay());
-    let may_pass = match code {
+/// The OTLP specification lists the retryable codes. `ResourceExhausted` is retryable only if the collector says when.
+fn refusal(status: &Status) -> Refusal {
+    if let Some(refusal) = Refusal::within(status) {
+        return refusal;
+    }
+    let retry_after = status.get_details_retry_info().map(|info| info.retry_delay.unwrap_or_default());
+    let may_pass = match status.code() {
         Code::Cancelled
         | Code::DeadlineExceeded
         | Code::Aborted
@@ -100,48 +163,59 @@ fn refused(code: Code, headers: &HeaderMap) -> Refusal {
         Code::ResourceExhausted => retry_after.is_some(),
         _ => false,
     };
-    Refusal::said(code, told(&message), may_pass, retry_after)
+    Refusal::said(status.code(), printable(status.message()), may_pass, retry_after)
 }
 
 #[cfg(test)]
 mod tests {
-    use hyper::{StatusCode, header::HeaderValue};
+    use hyper::{StatusCode, body::Bytes, header::HeaderValue};
 
     use super::*;
 
-    fn answer(headers: &[(&'static str, &'static str)]) -> Answer {
-        let header = |&(name, value): &(&'static str, &'static str)| {
-            (hyper::header::HeaderName::from_static(name), HeaderValue::from_static(value))
+    type Headers<'a> = &'a [(&'static str, &'static str)];
+
+    /// Exports to a collector that gives this answer, and returns the refusal.
+    fn refusal_of(status: u16, headers: Headers<'_>, body: &'static [u8], trailers: Headers<'_>) -> Refusal {
+        let map = |pairs: Headers<'_>| -> HeaderMap {
+            let pairs = pairs.iter();
+            pairs.map(|(name, it)| (name.parse().expect("a name"), HeaderValue::from_static(it))).collect()
         };
-        let headers: HeaderMap = headers.iter().map(header).collect();
-        Answer { status: StatusCode::OK, headers, body: Bytes::new(), trailers: HeaderMap::new() }
+        let (status, body) = (StatusCode::from_u16(status).expect("a status"), Bytes::from_static(body));
+        let mut answer = Some(Answer { status, headers: map(headers), body, trailers: map(trailers) });
+        let service = service_fn(move |_| ready(grpc_response(answer.take().expect("one request"))));
+        let mut client = TraceServiceClient::new(BoxService::new(service));
+        let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
+        refusal(
+            &runtime.block_on(client.export(ExportTraceServiceRequest::default())).expect_err("it refuses"),
+        )
     }
 
-    /// The table of OTLP's specification. Code 8 is for a receiver that is exhausted, and does not say when it will have recovered.
+    /// This is the table of the OTLP specification. Code 8 is missing because no `RetryInfo` comes with it.
     #[test]
     fn the_code_says_whether_to_try_again() {
-        const CODES: [&str; 17] =
-            ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15", "16"];
-        let may_pass = |code: &&&'static str| {
-            taken(&answer(&[("grpc-status", **code)])).expect_err("there is no message").may_pass
-        };
-        let again: Vec<&&str> = CODES.iter().filter(may_pass).collect();
-        assert_eq!(again, [&"1", &"4", &"10", &"11", &"14", &"15"]);
+        let may_pass = |code: &i32| refusal(&Status::new(Code::from_i32(*code), "")).may_pass;
+        assert_eq!((1..=16).filter(may_pass).collect::<Vec<_>>(), [1, 4, 10, 11, 14, 15]);
     }
 
     #[test]
-    fn what_a_hostile_receiver_says_does_no_harm() {
-        let refusal = taken(&answer(&[
-            ("grpc-status", "14"),
-            ("grpc-message", "%1b[2Jno%0aroom%"),
-            ("grpc-status-details-bin", "no base64!"),
-        ]));
-        let refusal = refusal.expect_err("it refuses");
-        assert_eq!((refusal.retry_after, refusal.may_pass), (None, true));
-        assert!(!refusal.why.contains(char::is_control), "{:?}", refusal.why);
-        for body in [&b""[..], b"\x01\0\0\0\0", b"\0\0\0\0\x01\xff"] {
-            let answer = Answer { body: Bytes::from_static(body), ..answer(&[("grpc-status", "0")]) };
-            assert_eq!(taken(&answer).expect_err("it cannot be read").code, Code::Internal, "{body:?}");
+    fn a_malformed_answer_is_an_error_and_no_panic() {
+        let status = [(STATUS, "14"), ("grpc-message", "%1b[2Jno%0aroom%"), (DETAILS, "no base64!")];
+        for refusal in [refusal_of(200, &status, b"", &[]), refusal_of(200, &[], b"", &status)] {
+            assert_eq!((refusal.retry_after, refusal.may_pass), (None, true));
+            assert_eq!(refusal.why, "[2Jno room%");
         }
+        for body in [&b""[..], b"\x01\0\0\0\0", b"\0\0\0\0\x01\xff"] {
+            assert_eq!(refusal_of(200, &[], body, &[(STATUS, "0")]).code, Code::Internal, "{body:?}");
+        }
+    }
+
+    #[test]
+    fn an_answer_without_a_grpc_status_is_judged_by_its_http_status() {
+        let page = [("content-type", "text/html")];
+        let busy = refusal_of(503, &page, b"<html>", &[]);
+        assert!(busy.may_pass && busy.why.starts_with("HTTP 503"), "{busy:?}");
+        assert_eq!(refusal_of(200, &page, b"<html>", &[]).code, Code::Unimplemented);
+        let cut = refusal_of(200, &[("content-type", "application/grpc")], b"", &[]);
+        assert!(cut.may_pass && cut.is_silence, "{cut:?}");
     }
 }

@@ -1,63 +1,186 @@
-//! OTLP over HTTP: a POST with the message, as protobuf or as JSON, and an answer whose status is that of HTTP.
-use std::time::{Duration, SystemTime};
+//! OTLP over HTTP, with the exporters of `opentelemetry-otlp`.
+//!
+//! The exporters encode and compress a request, and hand it to an `HttpClient`. They return neither the count of rejected spans nor the
+//! reason for a refusal, so the client here keeps the outcome for its caller.
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use http_body_util::Full;
 use hyper::{
-    Request,
+    Request, Response,
     body::Bytes,
-    header::{
-        CONTENT_ENCODING, CONTENT_TYPE, DATE, HOST, HeaderMap, HeaderName, HeaderValue, LOCATION,
-        RETRY_AFTER, USER_AGENT,
-    },
+    client::conn::http1::{self, SendRequest},
+    header::{CONTENT_ENCODING, CONTENT_TYPE, HOST, HeaderValue, USER_AGENT},
+};
+use opentelemetry_http::{HttpClient, HttpError};
+use opentelemetry_otlp::{
+    Compression, Protocol, RetryPolicy, SpanExporter, WithExportConfig, WithHttpConfig,
 };
 use opentelemetry_proto::tonic::collector::trace::v1::{
     ExportTracePartialSuccess, ExportTraceServiceResponse,
 };
+use opentelemetry_sdk::trace::SpanExporter as _;
 use prost::Message;
 use serde_json::Value;
 use tonic::Code;
 
 use super::{
-    connection::Answer,
-    refusal::{Refusal, RpcStatus, told},
-    target::{AGENT, Target, gzipped},
+    client::{Outcome, Payload, socket},
+    refusal::{Answer, Refusal, printable},
+    target::{AGENT, Target},
 };
 
 const PROTOBUF: &str = "application/x-protobuf";
 const JSON: &str = "application/json";
 
-pub(super) fn request(target: &Target, body: Vec<u8>) -> Result<Request<Full<Bytes>>, Refusal> {
-    let kind = if target.is_json { JSON } else { PROTOBUF };
-    let body = if target.compresses { gzipped(&body) } else { body };
-    let uri = &target.uri;
-    let path = uri.path_and_query().map_or("/", |path| path.as_str());
-    let request =
-        Request::post(path).header(HOST, uri.authority().map_or("", |authority| authority.as_str()));
-    let mut request =
-        request.body(Full::new(body.into())).map_err(|error| Refusal::unable(error.to_string()))?;
-    let headers = request.headers_mut();
-    headers.extend(target.headers.clone());
-    headers.insert(USER_AGENT, AGENT);
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(kind));
-    if target.compresses {
-        headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-    }
-    Ok(request)
+#[derive(Debug)]
+pub(super) struct Http(Arc<Connection>);
+
+#[derive(Debug)]
+struct Connection {
+    target: Target,
+    idle: Mutex<Option<SendRequest<Full<Bytes>>>>,
+    /// The outcome of the exporter's last request.
+    outcome: Mutex<Option<Outcome>>,
 }
 
-/// What the receiver made of the request. That it was taken is only what a collector says: a web page is sent with `200 OK`, too.
-pub(super) fn taken(answer: &Answer) -> Result<ExportTraceServiceResponse, Refusal> {
+impl Http {
+    pub(super) fn new(target: &Target) -> Http {
+        Http(Arc::new(Connection {
+            target: target.clone(),
+            idle: Mutex::default(),
+            outcome: Mutex::default(),
+        }))
+    }
+
+    pub(super) async fn connect(&self) -> Result<(), Refusal> {
+        let sender = self.0.open().await?;
+        *lock(&self.0.idle) = Some(sender);
+        Ok(())
+    }
+
+    pub(super) async fn send(&self, payload: Payload<'_>) -> Outcome {
+        let exported = match payload {
+            Payload::Spans(resource, spans) => {
+                let mut exporter =
+                    self.configured(SpanExporter::builder().with_http()).build().map_err(unsent)?;
+                exporter.set_resource(resource);
+                exporter.export(spans).await
+            }
+            #[cfg(feature = "nodes")]
+            Payload::Metrics(metrics) => {
+                use opentelemetry_sdk::metrics::exporter::PushMetricExporter;
+                let builder = self.configured(opentelemetry_otlp::MetricExporter::builder().with_http());
+                builder.build().map_err(unsent)?.export(metrics).await
+            }
+            #[cfg(feature = "nodes")]
+            Payload::EncodedSpans(spans) => return self.send_encoded(spans.encode_to_vec()).await,
+        };
+        lock(&self.0.outcome).take().unwrap_or_else(|| exported.map(|()| Default::default()).map_err(unsent))
+    }
+
+    fn configured<B: WithExportConfig + WithHttpConfig>(&self, builder: B) -> B {
+        let target = &self.0.target;
+        let builder = builder
+            .with_endpoint(target.uri.to_string())
+            .with_protocol(if target.is_json { Protocol::HttpJson } else { Protocol::HttpBinary })
+            // The callers retry, with the same `Backoff` for gRPC and HTTP.
+            .with_retry_policy(RetryPolicy::disabled())
+            .with_shared_http_client(self.0.clone());
+        if target.compresses { builder.with_compression(Compression::Gzip) } else { builder }
+    }
+
+    /// Sends a request that is already protobuf. The exporters take only `SpanData`.
+    #[cfg(feature = "nodes")]
+    async fn send_encoded(&self, mut body: Vec<u8>) -> Outcome {
+        use std::io::Write;
+
+        use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
+
+        let target = &self.0.target;
+        if target.is_json {
+            body = serde_json::to_vec(&ExportTraceServiceRequest::decode(&*body).map_err(unsent)?)
+                .map_err(unsent)?;
+        }
+        if target.compresses {
+            let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            body = encoder.write_all(&body).and_then(|()| encoder.finish()).map_err(unsent)?;
+        }
+        self.0.post(body.into(), target.compresses).await
+    }
+}
+
+#[tonic::async_trait]
+impl HttpClient for Connection {
+    /// Takes only the body of the request. An exporter adds the headers in the environment of the process, but those may be the secrets
+    /// of another collector than the target.
+    async fn send_bytes(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
+        let is_compressed = request.headers().contains_key(CONTENT_ENCODING);
+        let outcome = self.post(request.into_body(), is_compressed).await;
+        *lock(&self.outcome) = Some(outcome.clone());
+        outcome.map(|_| Response::default()).map_err(HttpError::from)
+    }
+}
+
+impl Connection {
+    async fn open(&self) -> Result<SendRequest<Full<Bytes>>, Refusal> {
+        let handshake = http1::handshake(socket(self.target.clone()).await?).await;
+        let (sender, connection) = handshake.map_err(|error| Refusal::of_transport(&error))?;
+        // The task ends when the sender is dropped, and the sender gets its errors too.
+        tokio::spawn(connection);
+        Ok(sender)
+    }
+
+    async fn post(&self, body: Bytes, is_compressed: bool) -> Outcome {
+        let Target { uri, headers: own_headers, is_json, .. } = &self.target;
+        let request = Request::post(uri.path_and_query().map_or("/", |path| path.as_str()));
+        let request = request.header(HOST, uri.authority().map_or("", |authority| authority.as_str()));
+        let mut request = request.body(Full::new(body)).map_err(unsent)?;
+        let headers = request.headers_mut();
+        headers.extend(own_headers.clone());
+        headers.insert(USER_AGENT, AGENT);
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static(if *is_json { JSON } else { PROTOBUF }));
+        if is_compressed {
+            headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        }
+        // The sender is put back only after an answer, so a connection that broke or timed out is not used again.
+        let idle = lock(&self.idle).take();
+        let mut sender = match idle {
+            Some(mut sender) => match sender.ready().await {
+                Ok(()) => sender,
+                Err(_) => self.open().await?,
+            },
+            None => self.open().await?,
+        };
+        let response = sender.send_request(request).await.map_err(|error| Refusal::of_transport(&error))?;
+        let answer = Answer::read(response).await?;
+        *lock(&self.idle) = Some(sender);
+        outcome(&answer)
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Reports that a request could not be built. A retry would fail in the same way.
+fn unsent(error: impl ToString) -> Refusal {
+    Refusal::said(Code::Internal, error.to_string(), false, None)
+}
+
+/// Reads an answer. `200 OK` does not prove that the spans arrived, because a web page has that status too. The answers to spans and to
+/// metrics have the same fields.
+fn outcome(answer: &Answer) -> Outcome {
     if !answer.status.is_success() {
-        return Err(refused(answer));
+        return Err(Refusal::of_http(answer));
     }
     let (kind, body) = (answer.content_type(), &answer.body);
     let read = match &*kind {
         "text/html" => None,
-        // That is the message in which every field has its default.
-        _ if body.is_empty() => Some(ExportTraceServiceResponse::default()),
+        // An empty body is the message in which every field has its default.
+        _ if body.is_empty() => Some(ExportTracePartialSuccess::default()),
         JSON => serde_json::from_slice(body).ok().and_then(|body| from_json(&body)),
         PROTOBUF | "application/protobuf" | "application/octet-stream" | "" => {
-            ExportTraceServiceResponse::decode(&**body).ok()
+            ExportTraceServiceResponse::decode(&**body).ok().map(|it| it.partial_success.unwrap_or_default())
         }
         _ => None,
     };
@@ -65,80 +188,17 @@ pub(super) fn taken(answer: &Answer) -> Result<ExportTraceServiceResponse, Refus
         let what = match &*kind {
             "text/html" => "a web page".to_owned(),
             "" => "something".to_owned(),
-            kind => told(kind),
+            kind => printable(kind),
         };
         Refusal::stranger(format!("HTTP {} with {what}, which no collector answers", answer.status))
     })
 }
 
-/// The mapping of protobuf to JSON leaves out fields with defaults, and allows a large number to be written as a text.
-fn from_json(answer: &Value) -> Option<ExportTraceServiceResponse> {
-    let partial = answer.as_object()?.get("partialSuccess").filter(|partial| !partial.is_null());
-    let partial_success = partial.map(|partial| {
-        let rejected = &partial["rejectedSpans"];
-        let rejected = rejected.as_i64().or_else(|| rejected.as_str()?.parse().ok());
-        let error_message = partial["errorMessage"].as_str().unwrap_or_default().to_owned();
-        ExportTracePartialSuccess { rejected_spans: rejected.unwrap_or_default(), error_message }
-    });
-    Some(ExportTraceServiceResponse { partial_success })
-}
-
-/// OTLP's specification names the codes after which the same request may be taken.
-pub(super) fn refused(answer: &Answer) -> Refusal {
-    let Answer { status, headers, body, .. } = answer;
-    let code = match status.as_u16() {
-        400 => Code::InvalidArgument,
-        401 => Code::Unauthenticated,
-        403 => Code::PermissionDenied,
-        300..=399 | 404 | 405 => Code::Unimplemented,
-        429 | 502..=504 => Code::Unavailable,
-        _ => Code::Unknown,
-    };
-    let said = match (text(headers, &LOCATION), RpcStatus::decode(&**body)) {
-        (Some(location), _) if status.is_redirection() => format!("name {location} instead"),
-        (_, Ok(status)) if !status.message.is_empty() => status.message,
-        _ if answer.content_type() == "text/html" => "a web page".to_owned(),
-        _ => String::from_utf8_lossy(body).into_owned(),
-    };
-    let why = format!("HTTP {status}: {}", told(&said)).trim_end_matches([':', ' ']).to_owned();
-    Refusal::said(code, why, code == Code::Unavailable, retry_after(headers))
-}
-
-/// How long the receiver asks to be left alone: a number of seconds, or a date.
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    let asked = text(headers, &RETRY_AFTER)?.trim();
-    if let Ok(seconds) = asked.parse() {
-        return Some(Duration::from_secs(seconds));
-    }
-    let date = httpdate::parse_http_date(asked).ok()?;
-    // By the receiver's own clock, if it tells the time.
-    let now = text(headers, &DATE).and_then(|now| httpdate::parse_http_date(now).ok());
-    Some(date.duration_since(now.unwrap_or_else(SystemTime::now)).unwrap_or_default())
-}
-
-fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
-    headers.get(name)?.to_str().ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use hyper::StatusCode;
-
-    use super::*;
-
-    /// The table of OTLP's specification.
-    #[test]
-    fn the_status_says_whether_to_try_again() {
-        let answer = |status: u16| Answer {
-            status: StatusCode::from_u16(status).expect("a status"),
-            headers: HeaderMap::new(),
-            body: Bytes::new(),
-            trailers: HeaderMap::new(),
-        };
-        let may_pass = |status: &u16| refused(&answer(*status)).may_pass;
-        assert_eq!((300..600).filter(may_pass).collect::<Vec<_>>(), [429, 502, 503, 504]);
-        let mut moved = answer(308);
-        moved.headers.insert(LOCATION, HeaderValue::from_static("http://there/v1/traces"));
-        assert!(refused(&moved).why.ends_with("name http://there/v1/traces instead"), "{moved:?}");
-    }
+/// Protobuf's JSON mapping omits fields with defaults, and may write a 64-bit number as a string.
+fn from_json(answer: &Value) -> Option<ExportTracePartialSuccess> {
+    let partial = answer.as_object()?.get("partialSuccess").unwrap_or(&Value::Null);
+    let rejected = &partial["rejectedSpans"];
+    let rejected = rejected.as_i64().or_else(|| rejected.as_str()?.parse().ok());
+    let error_message = partial["errorMessage"].as_str().unwrap_or_default().to_owned();
+    Some(ExportTracePartialSuccess { rejected_spans: rejected.unwrap_or_default(), error_message })
 }

@@ -1,108 +1,203 @@
-//! Why a receiver did not take a request, and whether it may take the same one later.
-use std::{error::Error, time::Duration};
+//! Explains why a collector did not take a request, and decides whether a retry may help.
+use std::{
+    error::Error,
+    time::{Duration, SystemTime},
+};
 
+use http_body_util::{BodyExt, LengthLimitError, Limited};
+use hyper::{
+    HeaderMap, Response, StatusCode,
+    body::{Body, Bytes},
+    header::{CONTENT_TYPE, DATE, HeaderName, LOCATION, RETRY_AFTER},
+};
 use prost::Message;
 use tonic::Code;
 
-/// What a receiver says is printed on a terminal, so it is limited to this many characters.
+/// A collector's text is printed on a terminal, so it is cut to this many characters.
 const MOST_SAID: usize = 200;
 
-#[derive(Debug)]
+/// An answer to an export has a few bytes, and an error page a few thousand.
+const MOST_ANSWERED: usize = 64 << 10;
+
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{why}")]
 pub(crate) struct Refusal {
     pub(crate) code: Code,
     pub(crate) why: String,
-    /// The same request may be taken later.
+    /// A retry may succeed.
     pub(super) may_pass: bool,
     pub(super) retry_after: Option<Duration>,
-    /// Nobody said this: the connection could not be made, or ended before there was an answer.
+    /// No answer came: the connection could not be made, or ended early.
     pub(super) is_silence: bool,
 }
 
 impl Refusal {
-    /// The receiver's own answer.
+    /// The collector answered with an error.
     pub(super) fn said(code: Code, why: String, may_pass: bool, retry_after: Option<Duration>) -> Refusal {
         Refusal { code, why, may_pass, retry_after, is_silence: false }
     }
 
-    /// The connection broke. Another one may hold.
+    /// The connection broke, and a new one may hold.
     pub(super) fn broken(why: String) -> Refusal {
         Refusal { code: Code::Unavailable, why, may_pass: true, retry_after: None, is_silence: true }
     }
 
-    /// Somebody answers there, and it is no collector, or takes spans in another way.
+    /// The server is no collector, or speaks another protocol on this port.
     pub(super) fn stranger(why: String) -> Refusal {
         Refusal::said(Code::Unimplemented, why, false, None)
     }
 
-    /// The machine or the operator has to change something first: a certificate, a name.
+    /// The operator has to change something first, such as a certificate or a host name.
     pub(super) fn unable(why: String) -> Refusal {
         Refusal { may_pass: false, ..Refusal::broken(why) }
     }
-}
 
-/// `google.rpc.Status`, which says more of an error than its code.
-#[derive(Clone, PartialEq, Message)]
-pub(super) struct RpcStatus {
-    #[prost(int32, tag = "1")]
-    code: i32,
-    #[prost(string, tag = "2")]
-    pub(super) message: String,
-    #[prost(message, repeated, tag = "3")]
-    details: Vec<Any>,
-}
+    /// Finds a refusal that tonic has wrapped in an error of its own.
+    pub(super) fn within(error: &(dyn Error + 'static)) -> Option<Refusal> {
+        cause::<Refusal>(error).cloned()
+    }
 
-#[derive(Clone, PartialEq, Message)]
-struct Any {
-    #[prost(string, tag = "1")]
-    type_url: String,
-    #[prost(bytes = "vec", tag = "2")]
-    value: Vec<u8>,
-}
+    /// Tells a broken connection from a server of another protocol, and from a request that the server reset.
+    pub(super) fn of_transport(error: &(dyn Error + 'static)) -> Refusal {
+        if let Some(refusal) = Refusal::within(error) {
+            return refusal;
+        }
+        let why = with_causes(error);
+        if cause(error).is_some_and(hyper::Error::is_parse) {
+            return Refusal::stranger(format!("it does not speak HTTP/1.1: {why}"));
+        }
+        match cause::<h2::Error>(error) {
+            Some(error) if error.is_library() => {
+                Refusal::stranger(format!("it does not speak HTTP/2, which gRPC needs: {why}"))
+            }
+            Some(error) if error.is_reset() => match error.reason() {
+                // In gRPC, only these two reasons mean that the server did nothing with the request.
+                Some(h2::Reason::REFUSED_STREAM | h2::Reason::CANCEL) => Refusal::broken(why),
+                _ => Refusal::said(Code::Internal, why, false, None),
+            },
+            _ => Refusal::broken(why),
+        }
+    }
 
-/// `google.rpc.RetryInfo`.
-#[derive(Clone, Copy, PartialEq, Message)]
-struct RetryInfo {
-    #[prost(message, optional, tag = "1")]
-    retry_delay: Option<Delay>,
-}
-
-#[derive(Clone, Copy, PartialEq, Message)]
-struct Delay {
-    #[prost(int64, tag = "1")]
-    seconds: i64,
-    #[prost(int32, tag = "2")]
-    nanos: i32,
-}
-
-impl RpcStatus {
-    /// When the receiver may be asked again, if it says so.
-    pub(super) fn retry_delay(&self) -> Option<Duration> {
-        let info = self.details.iter().find(|any| any.type_url.ends_with("/google.rpc.RetryInfo"))?;
-        let delay = RetryInfo::decode(&*info.value).ok()?.retry_delay.unwrap_or_default();
-        Some(Duration::new(delay.seconds.try_into().ok()?, delay.nanos.try_into().ok()?))
+    /// Reads an answer with an HTTP error. The OTLP specification lists the retryable statuses.
+    pub(super) fn of_http(answer: &Answer) -> Refusal {
+        let Answer { status, body, .. } = answer;
+        let code = match status.as_u16() {
+            400 => Code::InvalidArgument,
+            401 => Code::Unauthenticated,
+            403 => Code::PermissionDenied,
+            300..=399 | 404 | 405 => Code::Unimplemented,
+            429 | 502..=504 => Code::Unavailable,
+            _ => Code::Unknown,
+        };
+        let said = match (answer.header(&LOCATION), tonic_types::Status::decode(&**body)) {
+            (Some(location), _) if status.is_redirection() => format!("name {location} instead"),
+            (_, Ok(status)) if !status.message.is_empty() => status.message,
+            _ if answer.content_type() == "text/html" => "a web page".to_owned(),
+            _ => String::from_utf8_lossy(body).into_owned(),
+        };
+        let why = format!("HTTP {status}: {}", printable(&said)).trim_end_matches([':', ' ']).to_owned();
+        Refusal::said(code, why, code == Code::Unavailable, answer.retry_after())
     }
 }
 
-/// A text from a receiver as one short line without control characters, which would change the terminal.
-pub(super) fn told(text: &str) -> String {
+/// An HTTP response that was read to its end.
+#[derive(Debug)]
+pub(super) struct Answer {
+    pub(super) status: StatusCode,
+    pub(super) headers: HeaderMap,
+    pub(super) body: Bytes,
+    pub(super) trailers: HeaderMap,
+}
+
+impl Answer {
+    pub(super) async fn read<B>(response: Response<B>) -> Result<Answer, Refusal>
+    where
+        B: Body<Data = Bytes, Error: Error + Send + Sync + 'static>,
+    {
+        let (head, body) = response.into_parts();
+        let (body, trailers) = match Limited::new(body, MOST_ANSWERED).collect().await {
+            Ok(read) => {
+                let trailers = read.trailers().cloned().unwrap_or_default();
+                (read.to_bytes(), trailers)
+            }
+            // The status of an error says enough.
+            Err(_) if !head.status.is_success() => Default::default(),
+            Err(error) if error.is::<LengthLimitError>() => {
+                let why = "its answer is longer than that of any collector";
+                return Err(Refusal::stranger(format!("HTTP {}: {why}", head.status)));
+            }
+            Err(error) => return Err(Refusal::of_transport(&*error)),
+        };
+        Ok(Answer { status: head.status, headers: head.headers, body, trailers })
+    }
+
+    /// Returns the type of the body, without parameters.
+    pub(super) fn content_type(&self) -> String {
+        let header = self.header(&CONTENT_TYPE);
+        header.and_then(|value| value.split(';').next()).unwrap_or_default().trim().to_lowercase()
+    }
+
+    /// `Retry-After` is a number of seconds, or a date by the collector's clock.
+    fn retry_after(&self) -> Option<Duration> {
+        let asked = self.header(&RETRY_AFTER)?.trim();
+        if let Ok(seconds) = asked.parse() {
+            return Some(Duration::from_secs(seconds));
+        }
+        let date = httpdate::parse_http_date(asked).ok()?;
+        let now = self.header(&DATE).and_then(|now| httpdate::parse_http_date(now).ok());
+        Some(date.duration_since(now.unwrap_or_else(SystemTime::now)).unwrap_or_default())
+    }
+
+    fn header(&self, name: &HeaderName) -> Option<&str> {
+        self.headers.get(name)?.to_str().ok()
+    }
+}
+
+/// Turns a collector's text into one short line without control characters, which could change the terminal.
+pub(super) fn printable(text: &str) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join(" ").chars().take(MOST_SAID).collect()
 }
 
-/// The causes say what the error itself only hints at: "transport error: … Connection refused".
-pub(super) fn whole_story(error: &(dyn Error + 'static)) -> String {
-    let mut story = error.to_string();
+/// Formats an error with its causes, which have the useful part: "transport error: … Connection refused".
+pub(super) fn with_causes(error: &(dyn Error + 'static)) -> String {
+    let mut text = error.to_string();
     for cause in causes(error).skip(1).map(ToString::to_string) {
-        if !story.contains(&cause) {
-            story = format!("{story}: {cause}");
+        if !text.contains(&cause) {
+            text = format!("{text}: {cause}");
         }
     }
-    story
+    text
 }
 
-/// The error, and what caused it, and so on.
-pub(super) fn causes<'a>(
-    error: &'a (dyn Error + 'static),
-) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+fn cause<'a, E: Error + 'static>(error: &'a (dyn Error + 'static)) -> Option<&'a E> {
+    causes(error).find_map(|cause| cause.downcast_ref())
+}
+
+fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
     std::iter::successors(Some(error), |error| (**error).source())
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::header::HeaderValue;
+
+    use super::*;
+
+    /// This is the table of the OTLP specification.
+    #[test]
+    fn the_status_says_whether_to_try_again() {
+        let answer = |status: u16| Answer {
+            status: StatusCode::from_u16(status).expect("a status"),
+            headers: HeaderMap::new(),
+            body: Bytes::new(),
+            trailers: HeaderMap::new(),
+        };
+        let may_pass = |status: &u16| Refusal::of_http(&answer(*status)).may_pass;
+        assert_eq!((300..600).filter(may_pass).collect::<Vec<_>>(), [429, 502, 503, 504]);
+        let mut moved = answer(308);
+        moved.headers.insert(LOCATION, HeaderValue::from_static("http://there/v1/traces"));
+        assert!(Refusal::of_http(&moved).why.ends_with("name http://there/v1/traces instead"), "{moved:?}");
+    }
 }

@@ -1,13 +1,12 @@
-//! Where spans go, and in which way.
-use std::{io::Write, path::PathBuf, time::Duration};
+//! The address of a collector, and the settings for exporting to it.
+use std::{path::PathBuf, time::Duration};
 
-use flate2::{Compression, write::GzEncoder};
 use hyper::{HeaderMap, Uri, header::HeaderValue};
 use thiserror::Error;
 
-use super::{Backoff, ExportError, Patience, refusal::whole_story};
+use super::{Backoff, ExportError, Patience, refusal::with_causes};
 
-/// The way in which a receiver takes spans.
+/// The transport of OTLP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Protocol {
     /// OTLP over gRPC; port 4317 as a rule.
@@ -16,7 +15,7 @@ pub enum Protocol {
     Http,
 }
 
-/// A receiver of spans.
+/// A collector, with the protocol, headers, certificates and time limits to use for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
     pub(super) uri: Uri,
@@ -78,7 +77,7 @@ impl Target {
         let endpoint = endpoint.trim();
         let with_scheme =
             if endpoint.contains("://") { endpoint.to_owned() } else { format!("http://{endpoint}") };
-        let uri: Uri = with_scheme.parse().map_err(|error| bad(&whole_story(&error)))?;
+        let uri: Uri = with_scheme.parse().map_err(|error| bad(&with_causes(&error)))?;
         let is_secured = match uri.scheme_str() {
             Some("http") => false,
             Some("https") if cfg!(feature = "tls") => true,
@@ -140,7 +139,7 @@ impl Target {
             parts.path_and_query = format!("{path}{TRACES}{query}").parse().ok();
             self.uri = Uri::from_parts(parts).map_err(|error| ExportError::BadEndpoint {
                 endpoint: endpoint.to_owned(),
-                why: whole_story(&error),
+                why: with_causes(&error),
             })?;
         }
         Ok(self)
@@ -153,12 +152,7 @@ impl Target {
         Target { uri, ..self }
     }
 
-    /// An endpoint for gRPC takes protobuf, whatever the environment says.
-    pub(crate) fn is_json(&self) -> bool {
-        self.is_json && self.protocol == Protocol::Http
-    }
-
-    /// As it is told to people. A query is left out, because it may have a key in it.
+    /// Returns the endpoint for messages. The query is left out, because it may hold a secret.
     pub fn endpoint(&self) -> String {
         let endpoint = self.uri.to_string();
         endpoint.split('?').next().unwrap_or_default().to_owned()
@@ -174,12 +168,7 @@ impl Target {
     }
 }
 
-pub(super) fn gzipped(body: &[u8]) -> Vec<u8> {
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    encoder.write_all(body).and_then(|()| encoder.finish()).expect("memory takes it")
-}
-
-/// Reads `%2C` as a comma, and so on. `None`: a sign of per cent has no two digits after it.
+/// Decodes `%2C` to a comma, and so on. Unlike the crate `percent-encoding`, it returns `None` for a `%` without two digits.
 pub(crate) fn unescaped(text: &str) -> Option<Vec<u8>> {
     let mut parts = text.split('%');
     let mut bytes = parts.next()?.as_bytes().to_vec();

@@ -1,11 +1,11 @@
-//! TLS, as the operating system has it.
+//! Adds TLS to a connection, with the library and the trusted certificates of the operating system.
 use std::{fs, io, path::Path};
 
 use native_tls::{Certificate, Identity, TlsConnector};
 use tokio::net::TcpStream;
 
 use super::{
-    connection::Stream,
+    client::Stream,
     target::{Protocol, Target},
 };
 

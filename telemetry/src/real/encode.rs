@@ -1,9 +1,10 @@
 //! Writes spans as OTLP's protobuf, straight into the buffer that is sent.
 //!
-//! A node makes several spans for each call. With OTLP's structs, each would take a dozen allocations, and more time than the step that
-//! it tells of. The numbers of the fields are those of `opentelemetry/proto/trace/v1/trace.proto`.
+//! A node makes several spans for each call. The SDK's `SpanData` and OTLP's structs allocate for every id, key and text of a span;
+//! `examples/span_cost.rs` measures the difference. The field numbers are those of `opentelemetry/proto/trace/v1/trace.proto`.
 use std::{collections::BTreeMap, fmt::Display, io::Write};
 
+use prost::encoding::{WireType, encode_key, encode_varint};
 use synod_protocol::NodeId;
 
 use super::Context;
@@ -132,7 +133,7 @@ impl Fields<'_> {
 }
 
 impl Fields<'_> {
-    pub(super) fn attribute(&mut self, field: u8, attribute: &Attribute) {
+    pub(super) fn attribute(&mut self, field: u32, attribute: &Attribute) {
         self.key_value(field, &attribute.key, |value| match &attribute.value {
             Value::Text(text) => value.bytes(1, text.as_bytes()),
             Value::Truth(truth) => value.number(2, u64::from(*truth)),
@@ -141,20 +142,20 @@ impl Fields<'_> {
         });
     }
 
-    fn key_value(&mut self, field: u8, key: &str, value: impl FnOnce(&mut Fields<'_>)) {
+    fn key_value(&mut self, field: u32, key: &str, value: impl FnOnce(&mut Fields<'_>)) {
         self.message(field, |pair| {
             pair.bytes(1, key.as_bytes());
             pair.message(2, value);
         });
     }
 
-    pub(super) fn message(&mut self, field: u8, fill: impl FnOnce(&mut Fields<'_>)) {
+    pub(super) fn message(&mut self, field: u32, fill: impl FnOnce(&mut Fields<'_>)) {
         self.sized::<1>(field, fill);
     }
 
     /// Keeps `ROOM` bytes free for the length, and moves a message that needs more. Protobuf allows a varint to have leading zeros.
-    fn sized<const ROOM: usize>(&mut self, field: u8, fill: impl FnOnce(&mut Fields<'_>)) {
-        self.0.push(field << 3 | 2);
+    fn sized<const ROOM: usize>(&mut self, field: u32, fill: impl FnOnce(&mut Fields<'_>)) {
+        encode_key(field, WireType::LengthDelimited, self.0);
         self.0.extend([0; ROOM]);
         let start = self.0.len();
         fill(self);
@@ -165,37 +166,28 @@ impl Fields<'_> {
         if length == 0 {
             self.0[start - 1] &= 0x7f;
         } else {
-            self.varint(length as u64);
+            encode_varint(length as u64, self.0);
             let longer = self.0.len() - end;
             self.0[start..].rotate_right(longer);
         }
     }
 
     #[inline]
-    pub(super) fn bytes(&mut self, field: u8, bytes: &[u8]) {
-        self.0.push(field << 3 | 2);
-        self.varint(bytes.len() as u64);
+    pub(super) fn bytes(&mut self, field: u32, bytes: &[u8]) {
+        encode_key(field, WireType::LengthDelimited, self.0);
+        encode_varint(bytes.len() as u64, self.0);
         self.0.extend_from_slice(bytes);
     }
 
     #[inline]
-    fn number(&mut self, field: u8, number: u64) {
-        self.0.push(field << 3);
-        self.varint(number);
+    fn number(&mut self, field: u32, number: u64) {
+        encode_key(field, WireType::Varint, self.0);
+        encode_varint(number, self.0);
     }
 
     #[inline]
-    fn fixed(&mut self, field: u8, number: u64) {
-        self.0.push(field << 3 | 1);
+    fn fixed(&mut self, field: u32, number: u64) {
+        encode_key(field, WireType::SixtyFourBit, self.0);
         self.0.extend(number.to_le_bytes());
-    }
-
-    #[inline]
-    fn varint(&mut self, mut number: u64) {
-        while number >= 0x80 {
-            self.0.push(number as u8 | 0x80);
-            number >>= 7;
-        }
-        self.0.push(number as u8);
     }
 }

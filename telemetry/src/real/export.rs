@@ -4,29 +4,29 @@
 //! dropped.
 use std::{
     sync::{
-        Arc,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
         mpsc::{self, Receiver, SyncSender},
     },
     thread,
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant},
 };
 
-use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
-use prost::Message;
-use tokio::{runtime::Builder, time::timeout};
 use tonic::Code;
 
 use super::{
     Batch, Measured, Measurement, Resource,
     encode::{Fields, Service},
-    metrics,
+    metrics::Metrics,
     resource::Resources,
     variables::Variables,
 };
 use crate::{
     attribute::Attribute,
-    live::{ExportError, Signal, Target, TargetError, connection::Connection},
+    live::{
+        ExportError, Target, TargetError,
+        client::{Client, EncodedSpans, Payload},
+    },
     resource::{SCOPE, VERSION},
 };
 
@@ -103,13 +103,15 @@ impl Export {
             interval: has_metrics.then_some(interval),
             warnings: variables.warnings,
         };
+        let tell: Tell = Arc::new(Mutex::new(tell));
+        let mut link = Link::new(&metrics.for_metrics(), Signal::Metrics, tell.clone())?;
         let worker = Worker {
+            metrics: Metrics::new(resources.of(Service::Node), move |metrics| {
+                link.send(Payload::Metrics(metrics));
+            }),
             resources,
-            traces: Link::new(traces, Signal::Traces),
-            metrics: Link::new(metrics.for_metrics(), Signal::Metrics),
+            traces: Link::new(&traces, Signal::Spans, tell)?,
             dropped: export.dropped.clone(),
-            runtime: Builder::new_current_thread().enable_all().build().map_err(ExportError::Runtime)?,
-            tell: Box::new(tell),
         };
         thread::Builder::new()
             .name("otlp".into())
@@ -151,35 +153,17 @@ impl Export {
 struct Worker {
     resources: Resources,
     traces: Link,
-    metrics: Link,
+    metrics: Metrics,
     dropped: Arc<AtomicU64>,
-    runtime: tokio::runtime::Runtime,
-    tell: Box<dyn Fn(&str) + Send>,
-}
-
-struct Link {
-    target: Target,
-    signal: Signal,
-    connection: Connection,
-    failed_at: Option<Instant>,
-    /// The collector does not know this signal, as Jaeger knows no metrics.
-    is_unwanted: bool,
 }
 
 impl Worker {
     fn run(mut self, queue: &Receiver<Job>) {
-        let began = nanos();
         for job in queue {
             match job {
                 Job::Spans(batch) => {
-                    let mut body = self.request(&batch);
-                    if self.traces.target.is_json() {
-                        let request = ExportTraceServiceRequest::decode(&*body).unwrap_or_default();
-                        body = serde_json::to_vec(&request).unwrap_or_default();
-                    }
-                    let lost =
-                        self.runtime.block_on(self.traces.send(body, &*self.tell)).unwrap_or(batch.count);
-                    self.dropped.fetch_add(lost, Ordering::Relaxed);
+                    let rejected = self.traces.send(Payload::EncodedSpans(self.request(&batch)));
+                    self.dropped.fetch_add(rejected.unwrap_or(batch.count), Ordering::Relaxed);
                 }
                 Job::Metrics(mut measurements) => {
                     measurements.retain(|measurement| measurement.name != DROPPED);
@@ -189,79 +173,91 @@ impl Worker {
                         label: None,
                         value: Measured::Counter(self.dropped.load(Ordering::Relaxed) as f64),
                     });
-                    let request =
-                        metrics::request(&self.resources.of(Service::Node), measurements, (began, nanos()));
-                    let body = match self.metrics.target.is_json() {
-                        true => serde_json::to_vec(&request).unwrap_or_default(),
-                        false => request.encode_to_vec(),
-                    };
-                    self.runtime.block_on(self.metrics.send(body, &*self.tell));
+                    self.metrics.export(measurements);
                 }
                 Job::Finish(done) => drop(done.send(())),
             }
         }
     }
 
-    /// Encodes an `ExportTraceServiceRequest`.
-    fn request(&self, batch: &Batch) -> Vec<u8> {
-        let mut body = Vec::with_capacity(batch.bytes() + 1_000);
-        for (service, spans) in batch.spans.iter().filter(|(_, spans)| !spans.is_empty()) {
-            Fields(&mut body).message(1, |of_resource| {
-                of_resource.message(1, |fields| {
-                    for (key, value) in self.resources.of(*service) {
-                        fields.attribute(1, &Attribute::new(key, value));
-                    }
-                });
-                of_resource.message(2, |of_scope| {
-                    of_scope.message(1, |scope| {
-                        scope.bytes(1, SCOPE.as_bytes());
-                        scope.bytes(2, VERSION.as_bytes());
-                    });
-                    of_scope.0.extend(spans);
-                });
+    /// Wraps the encoded spans of each service in a `ResourceSpans`.
+    fn request(&self, batch: &Batch) -> EncodedSpans {
+        let encode = |(service, spans): (&Service, &Vec<u8>)| {
+            let mut bytes = Vec::with_capacity(spans.len() + 1_000);
+            let mut of_resource = Fields(&mut bytes);
+            of_resource.message(1, |fields| {
+                for (key, value) in self.resources.of(*service) {
+                    fields.attribute(1, &Attribute::new(key, value));
+                }
             });
-        }
-        body
+            of_resource.message(2, |of_scope| {
+                of_scope.message(1, |scope| {
+                    scope.bytes(1, SCOPE.as_bytes());
+                    scope.bytes(2, VERSION.as_bytes());
+                });
+                of_scope.0.extend(spans);
+            });
+            bytes
+        };
+        let services = batch.spans.iter().filter(|(_, spans)| !spans.is_empty());
+        EncodedSpans { resource_spans: services.map(encode).collect() }
     }
+}
+
+/// Writes a line to the node's log. The SDK exports metrics on a thread of its own, so two threads share this function.
+type Tell = Arc<Mutex<dyn Fn(&str) + Send>>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Signal {
+    Spans,
+    Metrics,
+}
+
+/// Sends one signal to the collector, and logs when the collector fails or recovers.
+struct Link {
+    client: Client,
+    endpoint: String,
+    timeout: Duration,
+    signal: Signal,
+    tell: Tell,
+    failed_at: Option<Instant>,
+    /// The collector does not know this signal, as Jaeger knows no metrics.
+    is_unwanted: bool,
 }
 
 impl Link {
-    fn new(target: Target, signal: Signal) -> Link {
-        Link { connection: Connection::new(&target), target, signal, failed_at: None, is_unwanted: false }
+    fn new(target: &Target, signal: Signal, tell: Tell) -> Result<Link, ExportError> {
+        let client = Client::new(target).map_err(ExportError::Runtime)?;
+        let (endpoint, timeout) = (target.endpoint(), target.patience.answer);
+        Ok(Link { client, endpoint, timeout, signal, tell, failed_at: None, is_unwanted: false })
     }
 
-    /// Tries once, and returns how many items the collector rejected. `None`: it has not taken the request.
-    async fn send(&mut self, body: Vec<u8>, tell: &dyn Fn(&str)) -> Option<u64> {
+    /// Tries once, and returns how many spans the collector rejected. `None`: the collector has not taken the request.
+    fn send(&mut self, payload: Payload<'_>) -> Option<u64> {
         if self.is_unwanted || self.failed_at.is_some_and(|at| at.elapsed() < PAUSE) {
             return None;
         }
-        let (endpoint, signal) = (self.target.endpoint(), self.signal.name());
-        let why = match timeout(self.target.patience.answer, self.connection.send_encoded(self.signal, body))
-            .await
-        {
-            Ok(Ok(answer)) => {
+        let tell = |line: String| self.tell.lock().unwrap_or_else(PoisonError::into_inner)(&line);
+        let (endpoint, signal) =
+            (&self.endpoint, if self.signal == Signal::Spans { "spans" } else { "metrics" });
+        let why = match self.client.send(payload, self.timeout) {
+            Some(Ok(partial)) => {
                 if self.failed_at.take().is_some() {
-                    tell(&format!("{endpoint} takes {signal} again"));
+                    tell(format!("{endpoint} takes {signal} again"));
                 }
-                return Some(
-                    answer.partial_success.map_or(0, |partial| partial.rejected_spans.max(0) as u64),
-                );
+                return Some(partial.rejected_spans.max(0) as u64);
             }
-            Ok(Err(refusal)) if refusal.code == Code::Unimplemented && self.signal == Signal::Metrics => {
+            Some(Err(refusal)) if refusal.code == Code::Unimplemented && self.signal == Signal::Metrics => {
                 self.is_unwanted = true;
-                tell(&format!("{endpoint} takes no metrics, so none are sent to it"));
+                tell(format!("{endpoint} takes no metrics, so none are sent to it"));
                 return None;
             }
-            Ok(Err(refusal)) => refusal.why,
-            Err(_) => "it does not answer".to_owned(),
+            Some(Err(refusal)) => refusal.why,
+            None => "it does not answer".to_owned(),
         };
         if self.failed_at.replace(Instant::now()).is_none() {
-            tell(&format!("{signal} are dropped until {endpoint} takes them: {why}"));
+            tell(format!("{signal} are dropped until {endpoint} takes them: {why}"));
         }
         None
     }
-}
-
-fn nanos() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_nanos() as u64)
 }

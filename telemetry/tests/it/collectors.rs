@@ -12,6 +12,11 @@ use std::{
 };
 
 use flate2::read::GzDecoder;
+#[cfg(feature = "nodes")]
+use opentelemetry_proto::tonic::collector::metrics::v1::{
+    ExportMetricsServiceRequest, ExportMetricsServiceResponse,
+    metrics_service_server::{MetricsService, MetricsServiceServer},
+};
 use opentelemetry_proto::tonic::collector::trace::v1::{
     ExportTracePartialSuccess, ExportTraceServiceRequest, ExportTraceServiceResponse,
     trace_service_server::{TraceService, TraceServiceServer},
@@ -47,6 +52,8 @@ pub(crate) type Script = fn(usize) -> Reply;
 #[derive(Clone, Default)]
 pub(crate) struct Got {
     requests: Arc<Mutex<Vec<ExportTraceServiceRequest>>>,
+    #[cfg(feature = "nodes")]
+    metrics: Arc<Mutex<Vec<ExportMetricsServiceRequest>>>,
     /// The headers, and of HTTP the first line before them.
     heads: Arc<Mutex<Vec<String>>>,
     /// Over HTTP: how often somebody connected.
@@ -56,6 +63,11 @@ pub(crate) struct Got {
 impl Got {
     pub(crate) fn requests(&self) -> Vec<ExportTraceServiceRequest> {
         self.requests.lock().expect("nobody panicked with it").clone()
+    }
+
+    #[cfg(feature = "nodes")]
+    pub(crate) fn metrics(&self) -> Vec<ExportMetricsServiceRequest> {
+        self.metrics.lock().expect("nobody panicked with it").clone()
     }
 
     pub(crate) fn heads(&self) -> Vec<String> {
@@ -113,6 +125,18 @@ impl TraceService for OverGrpc {
     }
 }
 
+#[cfg(feature = "nodes")]
+#[tonic::async_trait]
+impl MetricsService for Got {
+    async fn export(
+        &self,
+        request: Request<ExportMetricsServiceRequest>,
+    ) -> Result<Response<ExportMetricsServiceResponse>, Status> {
+        self.metrics.lock().expect("nobody panicked with it").push(request.into_inner());
+        Ok(Response::new(ExportMetricsServiceResponse::default()))
+    }
+}
+
 /// `google.rpc.Status` with a `google.rpc.RetryInfo` in its details, byte by byte.
 fn retry_info(after: Duration) -> Vec<u8> {
     let field = |number: u8, bytes: &[u8]| [&[number << 3 | 2, bytes.len() as u8], bytes].concat();
@@ -127,17 +151,29 @@ pub(crate) fn over_grpc(script: Script) -> (Got, SocketAddr) {
     let got = Got::default();
     let service = TraceServiceServer::new(OverGrpc { got: got.clone(), script });
     let service = service.accept_compressed(CompressionEncoding::Gzip);
+    (got, serve(async |incoming| Server::builder().serve_with_incoming(service, incoming).await))
+}
+
+#[cfg(feature = "nodes")]
+pub(crate) fn metrics_over_grpc() -> (Got, SocketAddr) {
+    let got = Got::default();
+    let service = MetricsServiceServer::new(got.clone());
+    (got, serve(async |incoming| Server::builder().serve_with_incoming(service, incoming).await))
+}
+
+fn serve(
+    server: impl AsyncFnOnce(TcpListenerStream) -> Result<(), tonic::transport::Error> + Send + 'static,
+) -> SocketAddr {
     let (tell, address) = mpsc::channel();
     thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.expect("a runtime").block_on(async {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
             tell.send(listener.local_addr().expect("it is bound")).expect("the test waits");
-            let incoming = TcpListenerStream::new(listener);
-            Server::builder().serve_with_incoming(service, incoming).await.expect("it serves");
+            server(TcpListenerStream::new(listener)).await.expect("it serves");
         });
     });
-    (got, address.recv().expect("the server starts"))
+    address.recv().expect("the server starts")
 }
 
 /// The same over HTTP. A connection stays open until the other side closes it.
@@ -175,6 +211,12 @@ pub(crate) fn answer(got: &Got, script: Script, mut asks: impl BufRead, mut answ
     if header("content-encoding: ") == "gzip" {
         let packed = std::mem::take(&mut body);
         GzDecoder::new(&*packed).read_to_end(&mut body).expect("it is gzipped");
+    }
+    #[cfg(feature = "nodes")]
+    if head.starts_with("POST /v1/metrics ") {
+        let request = ExportMetricsServiceRequest::decode(&*body).expect("protobuf");
+        got.metrics.lock().expect("nobody panicked with it").push(request);
+        return answers.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").is_ok();
     }
     let request = match &*header("content-type: ") {
         "application/json" => serde_json::from_slice(&body).expect("JSON"),

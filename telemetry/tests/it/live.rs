@@ -1,11 +1,14 @@
 //! To a collector in this process: it gets exactly the run, or it is said what became of the rest.
 use std::{
     collections::BTreeMap,
+    env,
     net::TcpListener,
+    process::Command,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
+use prost::Message;
 use synod_telemetry::{
     Epoch, Spans,
     live::{Delivery, ExportError, Exporter, Patience, Target},
@@ -242,6 +245,35 @@ fn over_grpc_each_request_has_the_headers() {
     let heads = got.heads();
     assert_eq!(heads.len(), got.requests().len());
     assert!(heads.iter().all(|head| head.lines().any(|line| line == "x-key: a b")), "{heads:?}");
+}
+
+/// `opentelemetry-otlp` reads the environment of the process, so this test runs again in a process that has the variable.
+#[test]
+fn a_target_that_ignores_the_environment_gets_none_of_its_headers() {
+    const VARIABLE: &str = "OTEL_EXPORTER_OTLP_HEADERS";
+    if env::var(VARIABLE).as_deref() != Ok("x-key=secret") {
+        let mut again = Command::new(env::current_exe().expect("this program"));
+        again.arg("a_target_that_ignores_the_environment").env(VARIABLE, "x-key=secret");
+        let output = String::from_utf8(again.output().expect("it starts").stdout).expect("text");
+        assert!(output.contains("1 passed"), "{output}");
+        return;
+    }
+    let (got, address) = over_http(|_| Reply::Accepts);
+    deliver(&at(format!("http://{address}/v1/traces")), &run()).expect("it accepts");
+    assert!(!got.heads().concat().contains("secret"), "{:?}", got.heads());
+}
+
+#[test]
+fn a_large_run_is_split_into_requests_that_a_collector_takes() {
+    let mut spans = run();
+    // One service gets more than the 4 MiB that the collector takes at once.
+    for span in spans.traces.iter_mut().flat_map(|trace| &mut trace.spans).take(5) {
+        (span.service, span.error) = (0, Some("x".repeat(900 << 10)));
+    }
+    let (got, address) = over_grpc(|_| Reply::Accepts);
+    assert_eq!(deliver(&at(address), &spans).expect("it accepts").accepted, spans.count() as u64);
+    assert_eq!(spans_in(&got.requests()), spans.count() as u64);
+    assert!(got.requests().iter().all(|request| request.encoded_len() <= 2 << 20));
 }
 
 #[test]

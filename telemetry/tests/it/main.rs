@@ -2,6 +2,8 @@
 mod collectors;
 mod files;
 mod live;
+#[cfg(feature = "nodes")]
+mod nodes;
 mod received;
 mod rows;
 #[cfg(feature = "tls")]

@@ -88,6 +88,7 @@ fn otlp_span(span: &OtlpSpan, service: &str) -> Seen {
         name: span.name.clone(),
         kind: match span.kind() {
             SpanKind::Internal => "internal",
+            SpanKind::Server => "server",
             SpanKind::Producer => "producer",
             SpanKind::Consumer => "consumer",
             other => panic!("no span is a {other:?}"),
@@ -108,7 +109,7 @@ fn otlp_span(span: &OtlpSpan, service: &str) -> Seen {
             .iter()
             .map(|link| format!("{} {}", hex(&link.trace_id), hex(&link.span_id)))
             .collect(),
-        error: span.status.as_ref().map(|status| {
+        error: span.status.as_ref().filter(|status| **status != Default::default()).map(|status| {
             assert_eq!(status.code, 2, "the only status is an error");
             status.message.clone()
         }),

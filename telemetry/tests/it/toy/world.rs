@@ -5,6 +5,8 @@ use std::{
     time::Duration,
 };
 
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 use synod_protocol::{
     Answer, Caller, ClientId, Durable, Effect, Effects, Input, Loss, Node, NodeId, Nodes, Observer, PacketId,
     Place, Step, Time, Violation, What,
@@ -89,7 +91,7 @@ struct Output {
 struct World<'a, O> {
     plan: &'a Plan,
     observer: &'a mut O,
-    random: u64,
+    random: ChaCha8Rng,
     now: Time,
     steps: u64,
     packets: u64,
@@ -110,7 +112,7 @@ impl<'a, O: Observer<Ballot>> World<'a, O> {
         World {
             plan,
             observer,
-            random: plan.seed,
+            random: ChaCha8Rng::seed_from_u64(plan.seed),
             now: Time::ZERO,
             steps: 0,
             packets: 0,
@@ -393,13 +395,8 @@ impl<'a, O: Observer<Ballot>> World<'a, O> {
         NodeId(1 + u32::try_from(self.draw(nodes)).expect("a few nodes"))
     }
 
-    /// SplitMix64, below a bound.
     fn draw(&mut self, below: u64) -> u64 {
-        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut bits = self.random;
-        bits = (bits ^ bits >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        bits = (bits ^ bits >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (bits ^ bits >> 31) % below
+        self.random.random_range(0..below)
     }
 }
 

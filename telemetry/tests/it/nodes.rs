@@ -1,0 +1,175 @@
+//! A real node exports its spans and metrics to a collector in this process.
+use std::{
+    sync::mpsc::{self, Receiver},
+    time::Duration,
+};
+
+use opentelemetry_proto::tonic::{
+    collector::metrics::v1::ExportMetricsServiceRequest,
+    metrics::v1::{AggregationTemporality, NumberDataPoint, metric::Data, number_data_point::Value},
+};
+use synod_protocol::{NodeId, Place};
+use synod_telemetry::{
+    Detail,
+    real::{Batch, Export, Measured, Measurement, NodeTeller, Resource, Settings},
+};
+
+use crate::{
+    collectors::{Reply, metrics_over_grpc, over_grpc, over_http},
+    record_plan,
+    seen::{self, value_of},
+    toy::{self, Plan},
+};
+
+const LONG: Duration = Duration::from_secs(60);
+
+/// Starts an export with these `OTEL_EXPORTER_OTLP_` variables, and returns it with the lines of its log.
+fn start(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Receiver<String>) {
+    let [algorithm, cluster, node, host] = ["toy", "test", "n1", "127.0.0.1"].map(str::to_owned);
+    let variable = |name: &str| {
+        let name = name.strip_prefix("OTEL_EXPORTER_OTLP_")?;
+        variables.iter().find(|(it, _)| *it == name).map(|(_, value)| (*value).to_owned())
+    };
+    let (log, lines) = mpsc::channel();
+    let tell = move |line: &str| drop(log.send(line.to_owned()));
+    let export = Export::start(Some(endpoint), &Resource { algorithm, cluster, node, host }, &variable, tell);
+    (export.expect("the settings are valid"), lines)
+}
+
+/// Returns the largest batch of spans that n1 makes in a short run.
+fn batch() -> Batch {
+    let plan =
+        Plan { seed: 1, nodes: 3, length: Duration::from_secs(2), lost: 0, repeated: 0, faults: false };
+    let (node, (sink, batches)) = (NodeId(1), mpsc::channel());
+    let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
+    let settings = Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: 1.0, sink };
+    let mut teller = NodeTeller::new(settings, Box::new(toy::Teller::default()));
+    for step in record_plan(&plan).iter().filter(|step| step.place == Place::Node(node)) {
+        teller.step(step, None);
+    }
+    drop(teller);
+    batches.try_iter().max_by_key(Batch::count).filter(|batch| batch.count() > 3).expect("n1 has spans")
+}
+
+#[test]
+fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
+    let (batch, mut all) = (batch(), Vec::new());
+    for protocol in ["grpc", "http/protobuf", "http/json"] {
+        for compression in ["none", "gzip"] {
+            let (got, address) =
+                if protocol == "grpc" { over_grpc } else { over_http }(|_| Reply::Rejects(2));
+            let variables = [("PROTOCOL", protocol), ("COMPRESSION", compression), ("HEADERS", "x-key=a")];
+            let (export, log) = start(&address.to_string(), &variables);
+            export.sink()(batch.clone());
+            export.finish(LONG);
+            assert_eq!((export.dropped(), log.try_recv().ok()), (2, None), "{variables:?}");
+            let head = &got.heads()[0];
+            assert!(head.contains("x-key: a\r\n"), "{head}");
+            assert_eq!(head.contains("-encoding: gzip"), compression == "gzip", "{head}");
+            all.push(seen::received(&got.requests()));
+        }
+    }
+    assert_eq!(all[0].len() as u64, batch.count());
+    assert!(all[0].iter().any(|span| span.service == "toy-n1"));
+    assert!(all.iter().all(|spans| *spans == all[0]));
+}
+
+#[test]
+fn a_collector_that_fails_costs_spans_and_one_line_of_the_log() {
+    let (_, address) = over_grpc(|_| Reply::Refuses(tonic::Code::Unavailable, None));
+    let ((export, log), batch) = (start(&address.to_string(), &[]), batch());
+    export.sink()(batch.clone());
+    export.sink()(batch.clone());
+    export.finish(LONG);
+    assert_eq!(export.dropped(), 2 * batch.count());
+    let said = format!("spans are dropped until http://{address}/ takes them: no room");
+    assert_eq!(log.try_iter().collect::<Vec<_>>(), [said]);
+}
+
+fn measured(name: &str, peer: Option<&str>, value: Measured) -> Measurement {
+    let label = peer.map(|peer| ("peer".to_owned(), peer.to_owned()));
+    Measurement { name: name.into(), help: format!("About {name}."), label, value }
+}
+
+fn syncs(counts: [u64; 3], sum: f64) -> Measurement {
+    let value = Measured::Histogram { bounds: vec![0.001, 0.01], counts: counts.into(), sum };
+    measured("synod_sync_seconds", None, value)
+}
+
+/// Writes each data point as a line, and sorts the lines.
+fn points(request: &ExportMetricsServiceRequest) -> Vec<String> {
+    let of_node = &request.resource_metrics[0];
+    let resource = &of_node.resource.as_ref().expect("a resource").attributes;
+    assert_eq!(value_of(resource, "service.name"), "toy-n1");
+    let number = |kind: &str, point: &NumberDataPoint| {
+        let Some(Value::AsDouble(value)) = point.value else { panic!("{point:?}") };
+        let peer =
+            if point.attributes.is_empty() { String::new() } else { value_of(&point.attributes, "peer") };
+        format!("{kind}({peer}) {value}")
+    };
+    let mut lines = Vec::new();
+    for metric in &of_node.scope_metrics[0].metrics {
+        assert!(metric.description.ends_with('.'), "{metric:?}");
+        let points: Vec<String> = match metric.data.as_ref().expect("data") {
+            Data::Gauge(gauge) => gauge.data_points.iter().map(|point| number("gauge", point)).collect(),
+            Data::Sum(sum) => {
+                assert!(
+                    sum.is_monotonic && sum.aggregation_temporality() == AggregationTemporality::Cumulative
+                );
+                sum.data_points.iter().map(|point| number("counter", point)).collect()
+            }
+            Data::Histogram(histogram) => {
+                let [point] = &histogram.data_points[..] else { panic!("{histogram:?}") };
+                assert_eq!((&*point.explicit_bounds, point.min, point.max), (&[0.001, 0.01][..], None, None));
+                vec![format!("{:?} {:.9}", point.bucket_counts, point.sum())]
+            }
+            other => panic!("{other:?}"),
+        };
+        lines.extend(points.iter().map(|point| format!("{} {} {point}", metric.name, metric.unit)));
+    }
+    lines.sort();
+    lines
+}
+
+#[test]
+fn each_snapshot_of_the_metrics_arrives_as_it_was_measured() {
+    let up = |peer, value| measured("synod_peer_up", Some(peer), Measured::Gauge(value));
+    let steps = |value| measured("synod_steps_total", None, Measured::Counter(value));
+    for (protocol, (got, address)) in
+        [("grpc", metrics_over_grpc()), ("http/protobuf", over_http(|_| Reply::Accepts))]
+    {
+        let (export, log) = start(&address.to_string(), &[("PROTOCOL", protocol)]);
+        let mut meter = export.meter();
+        meter(vec![up("n2", 1.0), up("n3", 0.0), steps(5.0), syncs([2, 1, 0], 0.0111)]);
+        meter(vec![up("n2", 0.0), steps(8.0), syncs([3, 4, 2], 7.25)]);
+        export.finish(LONG);
+        assert_eq!(log.try_recv().ok(), None);
+        let dropped = "synod.spans.dropped {span} counter() 0";
+        let first = [
+            "synod.peer.up {up} gauge(n2) 1",
+            "synod.peer.up {up} gauge(n3) 0",
+            dropped,
+            "synod.steps {step} counter() 5",
+            "synod.sync s [2, 1, 0] 0.011100000",
+        ];
+        let second = [
+            "synod.peer.up {up} gauge(n2) 0",
+            dropped,
+            "synod.steps {step} counter() 8",
+            "synod.sync s [3, 4, 2] 7.250000000",
+        ];
+        assert_eq!(got.metrics().iter().map(points).collect::<Vec<_>>(), [&first[..], &second], "{protocol}");
+    }
+}
+
+/// Jaeger is such a collector.
+#[test]
+fn a_collector_without_metrics_is_asked_once() {
+    let (_, address) = over_grpc(|_| Reply::Accepts);
+    let (export, log) = start(&address.to_string(), &[]);
+    export.meter()(Vec::new());
+    export.meter()(Vec::new());
+    export.finish(LONG);
+    let said = format!("http://{address}/ takes no metrics, so none are sent to it");
+    assert_eq!(log.try_iter().collect::<Vec<_>>(), [said]);
+}
