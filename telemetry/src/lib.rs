@@ -1,4 +1,63 @@
-//! Recorded steps of any synod-protocol Node as OpenTelemetry spans: OTLP files, Jaeger files, OTLP to a collector.
+//! Turns the steps of any [`synod_protocol::Node`] into OpenTelemetry traces, for Jaeger or any other OTLP collector.
+//!
+//! An algorithm needs no instrumentation. A harness records each step of a run, and this crate builds the spans afterwards: one trace
+//! for each change of leader and each client call, with a link to every message that was sent, delivered, dropped or duplicated.
+//!
+//! # Example
+//!
+//! ```no_run
+//! use std::{error::Error, fs::File, time::SystemTime};
+//!
+//! use synod_protocol::{Node, Step};
+//! use synod_telemetry::{Narrator, jaeger_json, tell, trace_file::Header};
+//!
+//! fn export<N: Node>(steps: &[Step<'static, N>], narrator: impl Narrator<N>) -> Result<(), Box<dyn Error>> {
+//!     let (seed, nodes) = (7, 5);
+//!     let header = Header::new("raft", seed, nodes, serde_json::json!({}));
+//!     let spans = tell(&header, steps, narrator)?;
+//!
+//!     // Jaeger's UI opens this file without a backend.
+//!     jaeger_json::write(File::create("trace.jaeger.json")?, &spans)?;
+//!
+//! #   #[cfg(feature = "grpc")] {
+//!     let mut exporter = synod_telemetry::live::Exporter::connect("http://127.0.0.1:4317")?;
+//!     let delivery = exporter.deliver(&spans, SystemTime::now())?;
+//!     println!("{} spans accepted, {} rejected", delivery.accepted, delivery.rejected);
+//! #   }
+//!     Ok(())
+//! }
+//! ```
+//!
+//! `examples/toy.rs` is a complete program, with an algorithm and its narrator.
+//!
+//! # Where to start
+//!
+//! | task | item |
+//! |---|---|
+//! | name an algorithm's services, elections and votes | [`Narrator`]; a [`Story`] identifies one trace |
+//! | build the spans of a recorded run | [`tell()`], or [`Teller`] (a span builder) for one step at a time |
+//! | read or filter spans | [`Spans`], [`Detail`], [`attribute::key`] |
+//! | write spans to a file | [`otlp_json`], [`jaeger_json`] |
+//! | write or read the steps themselves, as `trace.jsonl` | [`trace_file`] |
+//! | export a run over OTLP | `live::Exporter`, `live::Target` |
+//! | export the spans and metrics of a real node while it runs | `real::NodeTeller`, `real::Export` |
+//!
+//! # Ids and times
+//!
+//! Files are deterministic: their ids come from the run's [header](trace_file::Header) and their times begin on 2000-01-01, so the same
+//! seed gives the same bytes. An export to a collector gets fresh ids, so that two exports of one run stay apart. Its times are shifted
+//! to end at a moment that you give, because Jaeger searches recent traces.
+//!
+//! # Features
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `grpc` (default) | the module `live`: OTLP over gRPC and HTTP, with the OpenTelemetry SDK, `opentelemetry-otlp` and tonic |
+//! | `tls` | `https` endpoints, with the TLS library of the operating system |
+//! | `real` | the module `real`: spans of a real node, with W3C trace context |
+//! | `nodes` | `real` and `grpc`, and the export of a real node's spans and metrics |
+//!
+//! The crate exports no logs. Recorded runs have no metrics and no sampling.
 pub mod trace_file;
 
 mod narrator;
@@ -29,7 +88,7 @@ pub mod live;
 #[cfg(feature = "real")]
 pub mod real;
 
-/// What version 0.1.0 had of [`live`], under its name then.
+/// The earlier name of [`live`], with the items that it had then.
 #[cfg(feature = "grpc")]
 pub mod grpc {
     pub use crate::live::{ExportError, Exporter, Patience};
