@@ -1,4 +1,4 @@
-//! The command line of `synod lab`, and what each of its verbs prints.
+//! The command line of `synod lab`, and the output of its subcommands.
 use std::{
     env, fs,
     io::{self, Write},
@@ -31,19 +31,19 @@ pub struct LabArgs {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// List the labs, in the order of a course
+    /// List the labs in course order
     List,
-    /// Write the project of a lab, with its handout as README.md
+    /// Create the Cargo project of a lab, with its handout as README.md
     Start {
-        /// Which lab
+        /// The lab, as `list` names it
         name: String,
-        /// The folder, which is made or is empty [default: the name of the lab]
+        /// A new or empty directory [default: the name of the lab]
         #[arg(value_name = "DIR")]
         folder: Option<PathBuf>,
     },
-    /// Judge all parts of your project, and add up the points
+    /// Test all parts of your project, and add up the points
     Status {
-        /// The project
+        /// The project's directory
         #[arg(value_name = "DIR", default_value = ".")]
         folder: PathBuf,
     },
@@ -54,25 +54,26 @@ enum Verb {
         /// 1 asks a question, 2 says where to look, 3 is nearly the answer
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = value_parser!(u8).range(1..=3))]
         level: u8,
-        /// The lab [default: that of the project in this folder]
+        /// The lab [default: that of the project in the current directory]
         #[arg(long, value_name = "NAME")]
         lab: Option<String>,
     },
-    /// Grade submissions. This runs their code: docs/teaching.md says in what sandbox
+    /// Grade submissions. This runs their code, so use a sandbox (docs/teaching.md)
     Grade(GradeArgs),
-    /// Check labs: their solutions get all points, empty ones none, and typical mistakes lose what they should
+    /// Self-test labs: the reference solution gets all points, an empty one none, and typical mistakes lose the
+    /// expected parts
     Check {
-        /// Which labs [default: all]
+        /// The labs [default: all]
         names: Vec<String>,
-        /// Print every grade with its stories
+        /// Print every grade with its feedback
         #[arg(long, short)]
         verbose: bool,
         #[command(flatten)]
         desk: DeskArgs,
     },
-    /// Mutate the solutions of labs: each mutant must lose points without any seed, or be listed as equivalent
+    /// Run mutation tests on labs: each mutant of a solution must fail without any seed, or be listed as equivalent
     Mutate {
-        /// Which labs [default: all]
+        /// The labs [default: all]
         names: Vec<String>,
         /// Print every mutant, with the part that it loses
         #[arg(long, short)]
@@ -87,13 +88,13 @@ enum Verb {
 
 #[derive(Debug, Args)]
 struct GradeArgs {
-    /// A folder, a zip file or a Rust file for each submission
+    /// One directory, zip file or Rust file per submission
     #[arg(value_name = "DIR", required = true)]
     folders: Vec<PathBuf>,
-    /// The lab [default: the one that most of the folders name]
+    /// The lab [default: the one that most submissions name]
     #[arg(long, value_name = "NAME")]
     lab: Option<String>,
-    /// How to print the grades
+    /// The output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
     #[command(flatten)]
@@ -102,23 +103,23 @@ struct GradeArgs {
 
 #[derive(Debug, Args)]
 struct DeskArgs {
-    /// Also judge with seeds that are derived from this text [default: the variable SYNOD_SECRET]
+    /// Also test with secret seeds, derived from this text [default: the environment variable SYNOD_SECRET]
     #[arg(long, value_name = "TEXT")]
     secret: Option<String>,
-    /// Processor seconds for each part
+    /// CPU time limit for each part
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = value_parser!(u32).range(1..))]
     time_limit: u32,
-    /// Memory for each part
+    /// Memory limit for each part
     #[arg(long, value_name = "MIB", default_value_t = 2048, value_parser = value_parser!(u32).range(64..))]
     memory_limit: u32,
-    /// Threads; the points do not depend on them [default: one per core]
+    /// Number of threads; the points do not depend on it [default: one per core]
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=256))]
     jobs: Option<u16>,
     /// Build with more optimisation; the points do not depend on it
     #[arg(long)]
     release: bool,
-    /// Where to build [default: target/labs in the checkout]
-    #[arg(long, value_name = "DIR")]
+    /// The build directory [default: target/labs in the checkout]
+    #[arg(long = "build-dir", visible_alias = "desk", value_name = "DIR")]
     desk: Option<PathBuf>,
 }
 

@@ -81,7 +81,11 @@ fn a_model_that_breaks_has_a_film() {
         assert!(picture.contains(seen), "{seen}: {picture}");
     }
     let output = synod(&here, "spec paxos --cfg live --html none.html");
-    assert!(stderr(&output).contains("no model breaks, so there is no film"), "{}", stderr(&output));
+    assert!(
+        stderr(&output).contains("no model has a counterexample, so there is no film"),
+        "{}",
+        stderr(&output)
+    );
     assert!(!here.join("none.html").exists());
 }
 

@@ -56,7 +56,7 @@ fn what_cannot_be_continued_says_what_can() {
     for (line, remedy) in [
         ("play film.html", "as in --step 120"),
         ("play film.html --step 5000", "the last step of this run is"),
-        ("play other.html --step 1", "film the run anew"),
+        ("play other.html --step 1", "write it again with"),
         ("play raft --step 1", "name a film or a replay file"),
         ("run raft --lecture --swarm", "cannot be used with"),
     ] {

@@ -182,11 +182,11 @@ fn a_run_is_judged_again_from_its_file() {
 fn a_run_without_operations_is_judged_elsewhere() {
     let here = folder("lin-elsewhere");
     for (algorithm, code, said) in [
-        ("mapreduce", 2, "these are jobs of MapReduce, and no reads and writes"),
+        ("mapreduce", 2, "these are MapReduce jobs, not reads and writes"),
         (
             "crdt",
             3,
-            "`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it judges itself",
+            "`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly",
         ),
     ] {
         let run = format!("run {algorithm} --seed 1 --ops 3 --sim-time 2s --files history --out {algorithm}");

@@ -51,7 +51,7 @@ fn there_is_a_page_for_the_program_and_one_for_each_verb() {
     let refused = synod(&here, "man walk");
     assert_eq!(refused.status.code(), Some(2));
     assert!(
-        stderr(&refused).contains("there is no verb walk; there are: new, run, lin"),
+        stderr(&refused).contains("there is no command walk; there are: new, run, lin"),
         "{}",
         stderr(&refused)
     );

@@ -266,7 +266,7 @@ fn small_chains_and_large_quorums_serve() {
     // Where none of the nodes can be missed, no disk may be damaged, and that is said.
     let output = synod(&here, "run 2pc --seed 1 --ops 20 --sim-time 2s --faults bit-rot");
     assert!(
-        stderr(&output).contains("bit-rot will strike no disk: 2pc cannot do without any"),
+        stderr(&output).contains("bit-rot will damage no disk: 2pc cannot do without any"),
         "{}",
         stderr(&output)
     );

@@ -69,7 +69,7 @@ fn a_run_is_told_and_judged() {
         assert!(fs::metadata(here.join(file)).expect("it is there").len() > 0, "{file}");
     }
     assert_eq!(again(&text), SHORT);
-    assert!(text.ends_with(&format!("tell more    synod {SHORT} --verbose\n")), "{text}");
+    assert!(text.ends_with(&format!("more detail  synod {SHORT} --verbose\n")), "{text}");
     // All knobs and counts, and the hash, are for those who ask.
     let knobs = ["network.loss = ", "client.think = ", "messages     ", "operations   ", "trace hash "];
     assert!(knobs.iter().all(|knob| !text.contains(knob)), "{text}");

@@ -97,7 +97,7 @@ fn damage_that_strikes_nobody_is_told() {
     ] {
         let output = synod(&here, line);
         assert_eq!(output.status.code(), Some(0), "{line}: {}", stderr(&output));
-        assert!(stderr(&output).contains("bit-rot will strike no disk"), "{line}: {}", stderr(&output));
+        assert!(stderr(&output).contains("bit-rot will damage no disk"), "{line}: {}", stderr(&output));
     }
     let usual = synod(&here, "sweep 2pc --seeds 0..2");
     assert!(!stderr(&usual).contains("warning"), "{}", stderr(&usual));

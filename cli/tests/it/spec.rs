@@ -1,4 +1,4 @@
-//! `synod spec`: which specs and models it takes, and how it tells a story.
+//! `synod spec`: which specs and models it takes, and how it prints a counterexample.
 use std::{fs, path::Path};
 
 use crate::{folder, stderr, stdout, synod};
@@ -20,7 +20,20 @@ fn a_model_that_is_for_the_other_engine_is_named_with_its_options() {
 }
 
 #[test]
-fn an_edited_spec_is_checked_and_its_story_names_the_actions() {
+fn the_counterexample_of_a_witness_is_printed_under_either_name_of_the_option() {
+    let here = folder("spec-counterexample");
+    let lines = |option: &str| {
+        let output = synod(&here, &format!("spec paxos --cfg wit_overruled {option}"));
+        assert!(output.status.success(), "{option}: {}", stderr(&output));
+        stdout(&output).lines().count()
+    };
+    let with = lines("--counterexample");
+    assert!(with > lines(""));
+    assert_eq!(lines("--story"), with);
+}
+
+#[test]
+fn an_edited_spec_is_checked_and_its_counterexample_names_the_actions() {
     let here = folder("spec-edited");
     fs::create_dir_all(here.join("tla/raft")).expect("a folder can be made");
     for file in

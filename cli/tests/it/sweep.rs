@@ -188,7 +188,7 @@ fn a_sweep_follows_a_scenario_and_turns_knobs() {
     for (line, said) in [
         ("--set network.los=1", "did you mean network.loss?"),
         ("--set network.loss=2", "write a share: 0.1, or 10%"),
-        ("--set nodes", "write KNOB=VALUE"),
+        ("--set nodes", "write NAME=VALUE"),
         ("--set nodes=0", "nodes=0: raft needs 1 nodes at least"),
         ("--set load.read=3", "there is no load.read; this algorithm has keys, skew, reads, values, "),
         ("--set load.reads=300", "load.reads is no \"300\"; write how many of 100 calls read"),

@@ -111,9 +111,9 @@ fn what_makes_no_sense_is_refused() {
     refused("unended", "error: unended: line 5: a form is missing at the end; ");
     refused(
         "good --consistency causal",
-        "error: good: these are transactions; judge them with --consistency serial",
+        "error: good: these are transactions; check them with --consistency serial",
     );
-    refused("operations --consistency serializable", "error: operations: these are no transactions; ");
+    refused("operations --consistency serializable", "error: operations: these are not transactions; ");
     refused("good --html page.html", "these are transactions, and --html shows single operations");
     refused("good --model kv", "error: good: line 1, column 38: unknown field `txn`");
     refused("good --consistency repeatable", "there are linearizable, sequential, ");

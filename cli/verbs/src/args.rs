@@ -30,7 +30,7 @@ use crate::{
 #[cfg(feature = "algorithms")]
 use crate::{compare::CompareArgs, verbs::mapreduce::MapReduceArgs};
 
-/// Run, watch and judge distributed algorithms under faults.
+/// Deterministic simulation testing, fault injection and model checking for distributed algorithms.
 #[derive(Debug, Parser)]
 #[command(name = "synod", version, after_help = exit::HELP)]
 pub(crate) struct Cli {
@@ -40,47 +40,47 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// Write a small project with an algorithm of its own, and its tests
+    /// Create a Rust project with an example algorithm and its simulation tests
     New(NewArgs),
-    /// Simulate a cluster under faults, tell what happened, and judge it
+    /// Simulate one cluster with fault injection, and check safety and liveness
     Run(RunArgs),
-    /// Judge recorded histories: is there an order that explains what clients saw?
+    /// Check client histories for linearizability or another consistency model
     Lin(LinArgs),
-    /// Run many seeds, each with a cluster, a load and faults of its own, and shrink the first violation
+    /// Simulate many seeds with random clusters, workloads and faults, and shrink the first failure
     Sweep(SweepArgs),
-    /// Play a counterexample again that a sweep found, up to any of its steps
+    /// Replay a saved counterexample, and inspect the nodes at any step
     Replay(crate::verbs::replay::ReplayArgs),
 
-    /// Direct a cluster by hand, in a browser: crash, cut, deliver, take back
+    /// Step through a simulated cluster in a browser (an interactive debugger)
     Play(crate::verbs::play::PlayArgs),
-    /// Shorten a counterexample, or make one of the trace of a failing run
+    /// Minimise a counterexample, or the trace of a failing run
     Shrink(crate::verbs::shrink::ShrinkArgs),
-    /// List the steps of a recorded run, and say which of two happened before the other
+    /// List or visualise the steps of a recorded run, or query their happens-before order
     Trace(TraceArgs),
-    /// Prove that a seed is one run
+    /// Check that simulated runs are deterministic
     Doctor(DoctorArgs),
-    /// Explore every behaviour of a small cluster within a budget of faults
+    /// Model-check an algorithm's Rust code: explore every behaviour of a small cluster
     Check(CheckArgs),
-    /// Set the algorithms side by side that replicate the key–value store
+    /// Compare the replicated key–value stores under one simulated workload
     #[cfg(feature = "algorithms")]
     Compare(CompareArgs),
-    /// Count, find, search or sort what is in files, with worker processes that may fail
+    /// Run a MapReduce job on local files: word count, index, grep, sort or Hadoop Streaming
     #[cfg(feature = "algorithms")]
     #[command(name = "mapreduce")]
     MapReduce(MapReduceArgs),
-    /// Start, test and grade the course labs
+    /// Start, test and grade the course labs (programming exercises)
     #[cfg(feature = "algorithms")]
     Lab(crate::verbs::lab::LabArgs),
     #[cfg(feature = "nodes")]
     #[command(flatten)]
     Nodes(crate::nodes::Verb),
-    /// Check the TLA+ specs
+    /// Model-check TLA+ specs: Synod's or your own
     Spec(spec::SpecArgs),
-    /// Hold a recorded run to its TLA+ spec, action by action
+    /// Validate a recorded trace against its TLA+ spec
     Conform(conform::ConformArgs),
-    /// Print a script that has a shell complete the words of this program
+    /// Print a shell completion script
     Completions(CompletionsArgs),
-    /// Print this manual as a page for `man`
+    /// Print or install the man pages
     Man(ManArgs),
 }
 
@@ -89,62 +89,62 @@ pub(crate) use run::RunArgs;
 
 const SWEEP_EXAMPLES: &str = "\
 Examples:
-  synod sweep raft --seeds 0..1000                  stops at the first seed that fails, and shows how
-  synod sweep raft --seeds 0..1000 --keep-going     all of them; one counterexample per property
-  synod sweep raft --seeds 0..1000000 --shard 3/64 --keep-going --out part   part 3 of 64: docs/sweeps.md
-  synod sweep --merge part/sweep-*.json             the report of all parts
+  synod sweep raft --seeds 0..1000                  stop at the first failing seed, and print its counterexample
+  synod sweep raft --seeds 0..1000 --keep-going     run all seeds; one counterexample per property
+  synod sweep raft --seeds 0..1000000 --shard 3/64 --keep-going --out part   shard 3 of 64 (docs/sweeps.md)
+  synod sweep --merge part/sweep-*.json             merge the reports of all shards
 
-Files: ALGORITHM-seed-N.replay.jsonl for each counterexample, ALGORITHM-seed-N.rs with a test made of it,
-ALGORITHM-seed-N.html with a film of it, ALGORITHM-seed-N.knobs.txt with all that the seed drew, and with --out
-sweep.json, the tally.";
+Files for each counterexample: ALGORITHM-seed-N.replay.jsonl (for `synod replay`), ALGORITHM-seed-N.rs (a regression
+test), ALGORITHM-seed-N.html (a film, or HTML timeline) and ALGORITHM-seed-N.knobs.txt (the settings that the seed chose).
+With --out, sweep.json is the report of the sweep.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{SWEEP_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct SweepArgs {
-    /// Which algorithm
+    /// The algorithm to test
     #[arg(value_parser = algorithm(), required_unless_present = "merge")]
     pub algorithm: Option<&'static Entry>,
 
-    /// The seeds from A up to, and without, B; a single number is how many, from 0 on
+    /// The seeds from A to B, excluding B; a single number N means 0..N
     #[arg(long, value_name = "A..B", default_value = "0..1000", value_parser = seeds)]
     pub seeds: Seeds,
 
-    /// Only part I of N of the seeds, counted from 0
+    /// Run only shard I of N, counted from 0
     #[arg(long, value_name = "I/N")]
     pub shard: Option<Shard>,
 
-    /// Fault classes that the seeds draw from, as of `synod run` [default: all that the algorithm is made for]
+    /// Fault classes to choose from, as in `synod run` [default: all that the algorithm tolerates]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     pub faults: Option<Faults>,
 
-    /// What strikes when, and whom, in each of the runs: docs/scenarios.md [default faults: those that it names]
+    /// Script the fault injection of every run with a scenario file (docs/scenarios.md)
     #[arg(long, value_name = "FILE", conflicts_with = "merge")]
     pub scenario: Option<PathBuf>,
 
-    /// Turn a knob of the simulator or of the nodes in each of the runs, as of `synod run`
-    #[arg(long, value_name = "KNOB=VALUE", value_parser = knob_of_a_run, conflicts_with = "merge")]
+    /// Override a setting of the simulator or the nodes in every run, as in `synod run`
+    #[arg(long, value_name = "NAME=VALUE", value_parser = knob_of_a_run, conflicts_with = "merge")]
     pub set: Vec<Knob>,
 
-    /// Threads [default: one per core]
+    /// Number of threads [default: one per core]
     #[arg(long, value_name = "N", value_parser = whole::<u16>(1..=1024), allow_negative_numbers = true)]
     pub jobs: Option<u16>,
 
-    /// Go on after a violation, and shrink one counterexample per property
+    /// Continue after a violation, and shrink one counterexample per property
     #[arg(long)]
     pub keep_going: bool,
 
-    /// Where counterexamples and the tally go [default: synod-out/sweep-ALGORITHM, and no tally]
+    /// Directory for the counterexamples and the report [default: synod-out/sweep-ALGORITHM, without a report]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
 
     #[command(flatten)]
     pub film: FilmOfFound,
 
-    /// Instead of sweeping, merge the tallies of all shards into one
+    /// Merge the reports of all shards instead of running seeds
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["algorithm", "seeds", "shard", "faults", "jobs", "keep_going", "out", "html"])]
     pub merge: Vec<PathBuf>,
 
-    /// One JSON document on stdout
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
 }
@@ -152,52 +152,52 @@ pub(crate) struct SweepArgs {
 #[derive(Debug, Args)]
 #[command(after_help = exit::HELP)]
 pub(crate) struct DoctorArgs {
-    /// Make each run four times (again, in a fresh process, over another queue) and compare
+    /// Run each seed four times (twice here, in a new process, and with another event queue) and compare the runs
     #[arg(long, required = true)]
     pub determinism: bool,
 
-    /// Only the runs of this algorithm [default: of all]
+    /// Check only this algorithm [default: all]
     #[arg(long, value_name = "ALGORITHM", value_parser = algorithm())]
     pub algorithm: Option<&'static Entry>,
 
-    /// The seeds from A up to, and without, B; a single number is how many, from 0 on
+    /// The seeds from A to B, excluding B; a single number N means 0..N
     #[arg(long, value_name = "A..B", default_value = "0..200", value_parser = seeds)]
     pub seeds: Seeds,
 
-    /// Print the hash of each run: the fresh process is started with this
+    /// Print the hash of each run (for the child process)
     #[arg(long, hide = true, requires = "algorithm")]
     pub hashes: bool,
 
-    /// Print all that happened in the first of these runs: the fresh process is started with this
+    /// Print every event of the first run (for the child process)
     #[arg(long, hide = true, requires = "algorithm", conflicts_with = "hashes")]
     pub journal: bool,
 
-    /// One JSON document on stdout
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
 }
 
 const CHECK_EXAMPLES: &str = "\
 Examples:
-  synod check raft                                    the first scope; --timeout 60s ends it by then
-  synod check raft --scopes                           which scopes there are, and their budgets
-  synod check raft --scope medium --threads 2         another one
-  synod check raft --budget crashes=2,timers=3        with more faults than the scope has
-  synod check raft --show a-node-came-back            the shortest way to something that came about
-  synod check raft --engine simulation --timeout 60s  random walks, deeper than one can exhaust
-  synod check raft --explore 127.0.0.1:3000           click through the states in a browser
+  synod check raft                                    the first scope; add --timeout 60s for a time limit
+  synod check raft --scopes                           list the scopes and their budgets
+  synod check raft --scope medium --threads 2         another scope
+  synod check raft --budget crashes=2,timers=3        allow more faults than the scope does
+  synod check raft --show a-node-came-back            the shortest path to an event
+  synod check raft --engine simulation --timeout 60s  random walks, for depths that no exhaustive search reaches
+  synod check raft --explore 127.0.0.1:3000           browse the state space in stateright's Explorer
 
-A budget says how often things may happen: crashes, drops, duplicates, timers, requests, retries.
-A counterexample is a file for `synod replay`.";
+A scope is a model-checking configuration: a cluster, a start state and a budget. The budget limits the crashes, drops,
+duplicates, timers, requests and retries of a behaviour. Counterexamples are saved for `synod replay`.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{CHECK_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct CheckArgs {
-    /// Which algorithm
+    /// The algorithm to model-check
     #[arg(value_parser = algorithm_if(|entry| entry.check.is_some()))]
     pub algorithm: &'static Entry,
 
-    /// What is explored: see --scopes [default: the first]
+    /// The model-checking configuration; see --scopes [default: the first]
     #[arg(long, value_name = "NAME")]
     pub scope: Option<String>,
 
@@ -205,19 +205,19 @@ pub(crate) struct CheckArgs {
     #[arg(long)]
     pub scopes: bool,
 
-    /// Servers in the cluster [default: as the scope says]
+    /// Number of nodes [default: that of the scope]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=9), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 
-    /// Parts of the scope's budget that are to be others: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1
+    /// Override the scope's limits: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1
     #[arg(long, value_name = "LIST", value_parser = budget)]
     pub budget: Option<String>,
 
-    /// bfs finds the shortest counterexample; dfs is stateright's; simulation walks at random
+    /// Search strategy: bfs finds the shortest counterexample, dfs uses stateright, simulation takes random walks
     #[arg(long, value_name = "ENGINE", default_value = "bfs", value_parser = ["bfs", "dfs", "simulation"])]
     pub engine: String,
 
-    /// Count states that differ by the names of nodes once; with --engine dfs
+    /// Use symmetry reduction over node ids; needs --engine dfs
     #[arg(long, conflicts_with = "explore")]
     pub symmetry: bool,
 
@@ -225,38 +225,38 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = seed, allow_negative_numbers = true)]
     pub seed: u64,
 
-    /// Threads
+    /// Number of threads
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = whole::<u16>(1..=1024), allow_negative_numbers = true)]
     pub threads: u16,
 
-    /// Stop after about so many states
+    /// Stop after about N states
     #[arg(long, value_name = "N", value_parser = whole::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub max_states: Option<u64>,
 
-    /// Look no further than so many actions from the first state
+    /// Explore at most N actions from the start state
     #[arg(long, value_name = "N", value_parser = whole::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub max_depth: Option<u64>,
 
-    /// Stop after so long [default: never; simulation: 10s]
+    /// Time limit [default: none; 10s for --engine simulation]
     #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
-    /// Draw the shortest way to one of the events that the report lists under "sometimes": a-node-came-back
+    /// Show the shortest path to an event that the report lists under "sometimes", such as a-node-came-back
     #[arg(long, value_name = "EVENT", conflicts_with_all = ["scopes", "explore"])]
     pub show: Option<String>,
 
-    /// Serve stateright's Explorer there: 127.0.0.1:3000
+    /// Serve stateright's Explorer at this address, such as 127.0.0.1:3000
     #[arg(long, value_name = "ADDR", conflicts_with_all = ["scopes", "json", "max_states", "max_depth", "timeout"])]
     pub explore: Option<std::net::SocketAddr>,
 
-    /// Where a counterexample goes [default: synod-out/check-ALGORITHM]
+    /// Directory for the counterexample [default: synod-out/check-ALGORITHM]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
 
     #[command(flatten)]
     pub film: FilmOfFound,
 
-    /// One JSON document on stdout
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
 }
@@ -268,62 +268,63 @@ pub(crate) fn node(text: &str) -> Result<NodeId, String> {
 
 const LIN_EXAMPLES: &str = "\
 Examples:
-  synod lin synod-out/raft-seed-7/history.jsonl   what `synod run` wrote
-  synod lin history.edn jepsen.log h.json.gz      Jepsen's histories and logs, and Porcupine's, as they are, gzipped or not
-  synod lin --model queue --timeout 10s h.jsonl   say what the objects are, and how long it may take
-  synod lin --consistency causal h.jsonl          judge a weaker model
-  synod lin --consistency read-committed t.jsonl  transactions on lists or registers, as Elle has them
-  synod lin --initial 0 history.edn               registers that start with 0, and not with nothing
-  synod lin --json *.jsonl                        one JSON document
-  synod lin h.jsonl --html h.html                 see it: lanes, intervals, where it got stuck
+  synod lin synod-out/raft-seed-7/history.jsonl   a history from `synod run`
+  synod lin history.edn jepsen.log h.json.gz      Jepsen and Porcupine histories, plain or gzipped
+  synod lin --model queue --timeout 10s h.jsonl   name the data type, and set a time limit
+  synod lin --consistency causal h.jsonl          check a weaker consistency model
+  synod lin --consistency read-committed t.jsonl  transactions on lists or registers, as in Elle
+  synod lin --initial 0 history.edn               registers that start at 0 instead of nil
+  synod lin --json *.jsonl                        print the results as JSON
+  synod lin h.jsonl --html h.html                 an HTML timeline that shows where the search failed
 
-A history is one JSON object a line, times in any unit, `return` null if no answer was ever seen:
+A history has one JSON object per line. Times may have any unit, and `return` is null if no response arrived:
   {\"client\":2,\"call\":79,\"return\":2067,\"op\":{\"f\":\"cas\",\"key\":1,\"from\":3,\"to\":4},\"output\":false}
-or a table with the header client,op,key,value,start,end;
-or of transactions, `ok` true for committed, false for aborted, null if that is unknown; Jepsen's are read, too:
+It may also be a CSV table with the header client,op,key,value,start,end.
+For a transaction, `ok` is true if it committed, false if it aborted, and null if the outcome is unknown:
   {\"client\":1,\"call\":0,\"return\":5,\"txn\":[[\"append\",\"x\",1],[\"r\",\"y\",[2,3]]],\"ok\":true}";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{LIN_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct LinArgs {
-    /// Histories; `-` is standard input
+    /// History files; `-` is standard input
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
-    /// What the objects are [default: what the operations say]: register, cas-register, kv, queue, stack, set,
+    /// The data type [default: inferred from the operations]: register, cas-register, kv, queue, stack, set,
     /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd
     #[arg(long, value_name = "MODEL")]
     pub model: Option<DataType>,
 
-    /// Judge this model alone [default: linearizable, and what a history that is not keeps all the same]:
-    /// linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads;
-    /// and of transactions [default: serializable]: read-uncommitted, read-committed, snapshot-isolation,
-    /// serializable, strict-serializable, and with strong-session- or strong- before each of the first four
+    /// Check only this consistency model [default: linearizable; if that fails, also report which weaker models
+    /// hold]: linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes,
+    /// writes-follow-reads. For transactions [default: serializable]: read-uncommitted, read-committed,
+    /// snapshot-isolation, serializable, strict-serializable; the first four also take the prefix strong-session- or
+    /// strong-
     #[arg(long, value_name = "C")]
     pub consistency: Option<RequestedModel>,
 
-    /// How the files are written [default: what they look like]: jsonl, jepsen, etcd, porcupine-kv
+    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
 
-    /// What an object holds at first: a register or a key (nothing unless given); a counter (0); an account of a bank, or all of them as
-    /// '{0 100, 1 0}' (of Jepsen's histories whatever explains the reads, otherwise 10 each)
+    /// The initial value of a register or key [default: nil], of a counter [default: 0], or of each bank account.
+    /// '{0 100, 1 0}' sets accounts one by one [default: inferred from the reads in Jepsen histories, otherwise 10]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial: Option<String>,
 
-    /// How long a file may take; a verdict that is not reached by then is unknown
+    /// Time limit for each file; after it the verdict is unknown
     #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
-    /// How much memory a search may take: 512MB, 4GiB
+    /// Memory limit of a search, such as 512MB or 4GiB
     #[arg(long, value_name = "B", default_value = "8GiB", value_parser = bytes)]
     pub memory: usize,
 
-    /// One JSON document on stdout
+    /// Print the results as JSON
     #[arg(long)]
     pub json: bool,
 
-    /// Also write a page that shows the history, for one FILE: a page by itself, for any browser
+    /// Also write the history as a self-contained HTML timeline; takes one FILE only
     #[arg(long, value_name = "OUT")]
     pub html: Option<PathBuf>,
 }
@@ -426,9 +427,9 @@ fn files(list: &str) -> Result<Files, String> {
 /// The spans that `--otlp-detail` asks for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum SpanDetail {
-    /// What happened
+    /// Only the story of the run: its main events, such as elections and client calls
     Stories,
-    /// Also the messages by which it happened
+    /// Also the messages behind those events
     Messages,
     /// Also heartbeats and timers
     #[default]
@@ -458,7 +459,7 @@ fn faults(list: &str) -> Result<Faults, String> {
 pub(crate) struct Knob(pub synod_simulator::Override);
 
 fn knob(text: &str) -> Result<Knob, String> {
-    let (name, value) = text.split_once('=').ok_or("write KNOB=VALUE: network.loss=10%")?;
+    let (name, value) = text.split_once('=').ok_or("write NAME=VALUE: network.loss=10%")?;
     let (name, value) = (name.trim(), value.trim());
     Config::new(0).set_knob(name, value).map_err(|error| error.to_string())?;
     Ok(Knob((name.to_owned(), value.to_owned())))
@@ -493,7 +494,9 @@ pub(crate) fn algorithm_if(can: fn(&Entry) -> bool) -> impl TypedValueParser<Val
     });
     PossibleValuesParser::new(names.collect::<Vec<_>>()).try_map(move |name| {
         let able = algorithms::find_by_any_name(&name).filter(|entry| can(entry));
-        able.ok_or("no algorithm of this program has what this verb needs: see `Entry` in the documentation of `synod`")
+        able.ok_or(
+            "no algorithm of this program supports this command: see `Entry` in the documentation of `synod`",
+        )
     })
 }
 

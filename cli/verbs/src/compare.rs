@@ -28,13 +28,13 @@ pub use page::Page;
 
 const EXAMPLES: &str = "\
 Examples:
-  synod compare                   the tables, on the terminal
-  synod compare --page docs       docs/comparison.md and its plots, as `cargo x comparison` does";
+  synod compare                   print the tables
+  synod compare --page docs       write docs/comparison.md and its plots, as `cargo x comparison` does";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub struct CompareArgs {
-    /// Write comparison.md and its plots to this folder
+    /// Write comparison.md and its plots to this directory
     #[arg(long, value_name = "DIR")]
     pub page: Option<PathBuf>,
 }

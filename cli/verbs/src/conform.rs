@@ -17,30 +17,29 @@ Examples:
   synod run raft --seed 7 --ops 100 --faults none     records synod-out/raft-seed-7/trace.jsonl
   synod conform synod-out/raft-seed-7/trace.jsonl
 
-Each action that the code says it took must be enabled in the spec, handle a message that the spec has sent, and leave
-its node as it was seen. What is handled must have been sent, the records must add up to what was seen, and clients must
-be told what follows from them.";
+Trace validation replays each recorded action in the spec. The action must be enabled, handle a message that the spec has
+sent, and lead to the node's recorded state. Messages, disk records and replies to clients are checked too (docs/conform.md).";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP), allow_missing_positional = true)]
 pub(crate) struct ConformArgs {
-    /// Whose spec [default: the trace says whose run it is]
+    /// The algorithm whose spec to use [default: the one that the trace names]
     #[arg(value_parser = args::algorithm_if(|entry| entry.spec.is_some()))]
     pub algorithm: Option<&'static Entry>,
 
-    /// The recorded run
+    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`
     #[arg(value_name = "TRACE")]
     pub trace: PathBuf,
 
-    /// Only the first so many steps of the run [default: all]
+    /// Validate only the first N steps [default: all]
     #[arg(long, value_name = "N")]
     pub steps: Option<u64>,
 
-    /// Take the specs from this folder, such as tla/ of a checkout [default: those that were built in]
+    /// Read the specs from this directory, such as tla/ of a checkout [default: the built-in specs]
     #[arg(long, value_name = "FOLDER")]
     pub specs: Option<PathBuf>,
 
-    /// Also write the run and its trace spec into this folder, for TLC
+    /// Also export the trace and its trace spec to this directory, for TLC
     #[arg(long, value_name = "FOLDER")]
     pub export: Option<PathBuf>,
 }

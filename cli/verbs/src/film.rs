@@ -193,7 +193,7 @@ fn written<T>(page: &Path, write: impl Fn(&mut BufWriter<File>) -> io::Result<T>
 /// `--html` of those verbs that look for a violation.
 #[derive(Debug, Args)]
 pub(crate) struct FilmOfFound {
-    /// Also write a film of what violates something: a page by itself, for any browser (docs/film.md)
+    /// Also write a film of the counterexample: a self-contained HTML timeline (docs/film.md)
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
 }

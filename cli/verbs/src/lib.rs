@@ -164,16 +164,16 @@ fn tell(told: &clap::Error) -> Exit {
 fn welcome() -> String {
     let name = algorithms::all().first().map_or("raft", Entry::name);
     let next = [
-        (format!("run {name}"), "watch a cluster elect, fail over and recover"),
-        (format!("sweep {name}"), "a thousand clusters under faults; what fails is told in a few steps"),
-        (format!("check {name}"), "every behaviour of three servers, within a budget of faults"),
-        ("lin FILE…".to_owned(), "is there an order that explains what clients saw?"),
-        ("new my-algorithm".to_owned(), "a project of your own, with its tests"),
-        ("help".to_owned(), "all verbs; `help run` has faults, sizes, files and Jaeger"),
+        (format!("run {name}"), "simulate one cluster with fault injection"),
+        (format!("sweep {name}"), "simulate a thousand seeds, and shrink the first failure"),
+        (format!("check {name}"), "model-check every behaviour of a small cluster"),
+        ("lin FILE…".to_owned(), "check client histories for linearizability"),
+        ("new my-algorithm".to_owned(), "create a project for your own algorithm"),
+        ("help".to_owned(), "list all commands; `help run` explains one"),
     ];
     let lines = next.map(|(words, does)| format!("  {} {words:<20} {does}\n", program()));
     format!(
-        "synod: distributed algorithms that you can read, run under faults, and judge.\n\n{}",
+        "synod: deterministic simulation testing and model checking for distributed algorithms.\n\n{}",
         lines.concat()
     )
 }

@@ -168,7 +168,7 @@ fn other_file(text: &str) -> Option<&'static str> {
         )
     } else if has("\"job\":") {
         Some(
-            "these are jobs of MapReduce, and no reads and writes; whether each came to what a sequential run does is judged by \
+            "these are MapReduce jobs, not reads and writes; their results are compared with a sequential run by \
              `synod run mapreduce`",
         )
     } else {
@@ -191,7 +191,7 @@ fn judge_transactions(
         Some(RequestedModel::Transactions(model)) => Some(model),
         Some(RequestedModel::Operations(_)) => {
             return Err(Refusal::Unsuitable(
-                "these are transactions; judge them with --consistency serializable, snapshot-isolation, \
+                "these are transactions; check them with --consistency serializable, snapshot-isolation, \
                  strict-serializable and the like",
             ));
         }

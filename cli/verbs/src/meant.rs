@@ -35,14 +35,14 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
         }
         if algorithms::find(verb).is_some() {
             let meant = command("run", words);
-            return Some(format!("{verb} is an algorithm, and there is no verb; did you mean `{meant}`?"));
+            return Some(format!("{verb} is an algorithm, not a command; did you mean `{meant}`?"));
         }
         if let Some(meant) = with_file(verb) {
-            return Some(format!("{verb} is a file, and there is no verb; did you mean `{meant}`?"));
+            return Some(format!("{verb} is a file, not a command; did you mean `{meant}`?"));
         }
         let algorithm = misspelt_algorithm(verb)?;
         let meant = format!("{} run {algorithm}", program());
-        return Some(format!("there is no verb {verb}; did you mean `{meant}`?"));
+        return Some(format!("there is no command {verb}; did you mean `{meant}`?"));
     }
     let Some(operand) = rest.first().filter(|word| !word.starts_with('-')) else {
         let takes_algorithm = ["run", "sweep", "check"].contains(&verb.as_str());

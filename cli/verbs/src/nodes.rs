@@ -27,23 +27,23 @@ mod files;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// Start real nodes on this machine, and show them until Ctrl-C
+    /// Start a cluster of real processes on this machine, and show its status until Ctrl-C
     #[cfg(unix)]
     Cluster(cluster::ClusterArgs),
-    /// Run one real node of a cluster
+    /// Run one node of a real cluster
     Node(node::NodeArgs),
-    /// Read and change the key-value store of a real cluster
+    /// Read and write the key-value store of a real cluster
     Kv(client::KvArgs),
-    /// Make any call of a real cluster's algorithm
+    /// Send any request to a real cluster
     Call(client::CallArgs),
-    /// Show the nodes of a real cluster, or change its members or its leader
+    /// Administer a real cluster: status, members, leader, snapshots, backup and restore
     Admin(client::AdminArgs),
-    /// Kill, pause and cut real nodes while clients call them, and judge the history
+    /// Run a Jepsen-style test: inject faults into real processes, and check the clients' history
     #[cfg(unix)]
     Torture(torture::TortureArgs),
-    /// Make certificates for a cluster, with an authority for development
+    /// Create TLS certificates for a cluster, with a development CA
     Certs(files::CertsArgs),
-    /// Make one trace of the steps that real nodes have recorded
+    /// Merge the recordings of real nodes into one trace
     Merge(files::MergeArgs),
 }
 
@@ -97,16 +97,16 @@ impl ConfigArg {
 /// The options by which nodes tell of their steps.
 #[derive(Clone, Debug, Args)]
 struct Watching {
-    /// Send spans and metrics to this OTLP endpoint: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318 for HTTP
-    /// [default: as OTEL_EXPORTER_OTLP_ENDPOINT says, or http://localhost:4317]
+    /// Export spans and metrics to this OTLP endpoint: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318 for
+    /// HTTP [default: OTEL_EXPORTER_OTLP_ENDPOINT, or http://localhost:4317]
     #[arg(long, value_name = "ENDPOINT")]
     otlp: Option<Option<String>>,
 
-    /// Which messages are spans: those of elections and calls, or all, heartbeats too
+    /// Which messages become spans: those of elections and calls, or all, including heartbeats
     #[arg(long, value_name = "DETAIL", value_parser = ["messages", "all"], default_value = "all", requires = "otlp")]
     otlp_detail: String,
 
-    /// Write every step to this folder, with the requests and values in it, for films and `synod conform`
+    /// Record every step, including requests and values, in this directory for `synod trace` and `synod conform`
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
 }

@@ -22,59 +22,60 @@ pub(crate) use check::complain;
 
 const EXAMPLES: &str = "\
 Examples:
-  synod spec Queue.tla                        a module of your own with Queue.cfg, as TLC would check it (docs/specs.md)
+  synod spec Queue.tla                        check your own module with Queue.cfg, as TLC would (docs/specs.md)
   synod spec Queue.tla --cfg large.cfg        the same with another cfg
-  synod spec                                  every model that takes a second or so
-  synod spec raft                             those of Raft
-  synod spec raft --cfg small --engine tlc    one of them, with Lamport's TLC (Java; scripts/tlc fetches it)
-  synod spec paxos --cfg wit_overruled --story
-                                              how a second ballot overrules the first, state by state
+  synod spec                                  check each of Synod's models that takes about a second
+  synod spec raft                             only those of Raft
+  synod spec raft --cfg small --engine tlc    one model, with TLC (needs Java; scripts/tlc fetches TLC)
+  synod spec paxos --cfg wit_overruled --counterexample
+                                              print how a second ballot overrules the first, state by state
   synod spec raft --cfg wit_two_leaders --html two-leaders.html
-                                              how two servers lead at once, as a film
-  synod spec raft --specs my-tla              those of Raft in an edited copy of tla/
+                                              show two leaders at once, as an HTML timeline
+  synod spec raft --specs my-tla              check Raft's models in an edited copy of tla/
 
-A model named wit_… or bug_… must break: a witness that something can happen, or a spec with a mistake put in.
-What must come out stands in tla/*/expected.toml.";
+Models named wit_… (a witness that a state is reachable) or bug_… (a spec with a planted bug) must have a counterexample.
+tla/*/expected.toml lists the expected results.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct SpecArgs {
-    /// A file that ends in .tla, or whose specs: an algorithm's, or all of a folder's (raft, paxos,
-    /// atomic-commit, chain-replication) [default: all]
+    /// A .tla file, an algorithm, or the name of a directory in tla/, such as atomic-commit [default: all of Synod's
+    /// specs]
     #[arg(value_name = "ALGORITHM|FILE")]
     pub algorithm: Option<String>,
 
-    /// Only the models of this name: small, live, wit_two_leaders. With a .tla file, also the path of a cfg
+    /// Check only the models of this name, such as small or wit_two_leaders. With a .tla file, also the path of a
+    /// cfg
     #[arg(long, value_name = "NAME")]
     pub cfg: Vec<String>,
 
-    /// Who explores: tla-checker is built in; tlc needs Java, and tla2tools.jar in TLA2TOOLS_JAR
-    /// [default: tla-checker, and tlc for a spec that it cannot be trusted with]
+    /// The model checker: tla-checker is built in; tlc needs Java, and the path of tla2tools.jar in TLA2TOOLS_JAR
+    /// [default: tla-checker, and tlc for a spec that tla-checker does not support]
     #[arg(long, value_name = "ENGINE", value_parser = ["tla-checker", "tlc"])]
     pub engine: Option<String>,
 
-    /// How long a model may take: test (about a second), ci (a minute or two), asked (longer)
+    /// The slowest class of models to check: test (about a second each), ci (a minute or two), asked (longer)
     #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]
     pub up_to: String,
 
-    /// The folder with the specs, so that edited ones need no new build [default: tla, in the root
-    /// of a checkout; elsewhere the specs that this program was built with]
+    /// Read the specs from this directory, so that edits need no rebuild [default: tla/ at the root of a checkout,
+    /// otherwise the built-in specs]
     #[arg(long, value_name = "FOLDER")]
     pub specs: Option<PathBuf>,
 
-    /// Tell how what breaks breaks, state by state
-    #[arg(long)]
+    /// Print the counterexamples of wit_… and bug_… models too, state by state
+    #[arg(long = "counterexample", visible_alias = "story")]
     pub story: bool,
 
-    /// Also write a film of how a model breaks: a page by itself, for any browser (docs/film.md)
+    /// Also write a film of the counterexample: a self-contained HTML timeline (docs/film.md)
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
 
-    /// Also draw how a model breaks, as an SVG picture
+    /// Also draw the counterexample as an SVG sequence diagram
     #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
 
-    /// One JSON document on stdout
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
 }

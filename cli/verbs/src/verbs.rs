@@ -87,7 +87,7 @@ pub(crate) fn algorithm_in(path: &Path) -> Result<&'static Entry, Failure> {
     open(path)?.read_line(&mut first).map_err(|error| usage(error.to_string()))?;
     let name = algorithm_of(&first).map_err(|error| usage(error.to_string()))?;
     algorithms::find(&name)
-        .ok_or_else(|| usage(format!("it tells of {name}, which this program does not know")))
+        .ok_or_else(|| usage(format!("it is a run of {name}, which this program does not know")))
 }
 
 /// Signals within this time count as one: `timeout` signals its child, and then the group that the child is in.

@@ -52,6 +52,9 @@ fn what_makes_no_sense_is_refused_with_a_remedy() {
         ("grade .", "say which: --lab NAME"),
         ("grade . . --format gradescope", "is for one submission"),
         ("grade . --lab ping --secret=", "the secret is empty"),
+        // The command gets past the parser with either name of the build directory.
+        ("grade . --lab ping --secret= --build-dir b", "the secret is empty"),
+        ("grade . --lab ping --secret= --desk b", "the secret is empty"),
     ] {
         let (code, _, error) = lab(&here, line);
         assert!(code == Some(2) && error.contains(why), "{line}: {error}");

@@ -29,7 +29,7 @@ pub(super) fn conform(args: &ConformArgs) -> Exit {
         }
     };
     let Some(Spec { name: spec, read }) = algorithm.spec else {
-        eprintln!("error: {} has no spec that runs are held to", algorithm.name());
+        eprintln!("error: {} has no TLA+ spec to validate traces against", algorithm.name());
         return Exit::Usage;
     };
     let recorded = File::open(&args.trace)

@@ -32,7 +32,7 @@ pub(super) fn read(path: &Path) -> Result<String, Refusal> {
     for (magic, what) in PACKED {
         if bytes.starts_with(magic) {
             return Err(Refusal::NoText(format!(
-                "it is packed by {what}, and only gzip is unpacked here; unpack it"
+                "it is compressed with {what}, and only gzip is supported; decompress it"
             )));
         }
     }

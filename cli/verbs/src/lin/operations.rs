@@ -50,7 +50,7 @@ impl Judgement {
     pub(super) fn of(path: &Path, text: &str, args: &LinArgs, options: &Options) -> Result<Self, Refusal> {
         if let Some(RequestedModel::Transactions(_)) = args.consistency {
             return Err(Refusal::Unsuitable(
-                "these are no transactions; judge single operations with --consistency linearizable, sequential, causal \
+                "these are not transactions; check single operations with --consistency linearizable, sequential, causal \
                  and the like",
             ));
         }
@@ -117,7 +117,7 @@ impl Judgement {
     pub(super) fn text(&self) -> String {
         let Judgement { data_type, operations, finding, .. } = self;
         let found = match finding {
-            Judged::Nothing(why) => return format!("? nothing was judged: {why}"),
+            Judged::Nothing(why) => return format!("? nothing was checked: {why}"),
             Judged::Linearizability(Verdict::Linearizable { .. }, _) => "✓ linearizable".to_owned(),
             Judged::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 format!("✗ not linearizable: {violation}")
@@ -210,7 +210,7 @@ pub(super) fn initial(text: &str) -> Datum {
 /// A recorder that failed must not pass for a good store.
 pub(super) const NOTHING_RECORDED: &str = "no operation was recorded";
 /// The reason why an empty file is not judged. `synod run` leaves the history empty for algorithms that promise clients nothing.
-const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it judges itself)";
+const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly)";
 pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
 /// Judges the history. If that is not decided, it also returns the operation that the search had come to.

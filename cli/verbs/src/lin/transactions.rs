@@ -59,7 +59,7 @@ impl Judgement {
     /// A line that ends with the models, and the anomalies in lines of their own.
     pub(crate) fn text(&self) -> String {
         if let Some(why) = self.nothing() {
-            return format!("? nothing was judged: {why}");
+            return format!("? nothing was checked: {why}");
         }
         let what = if self.history.has_registers() { "register" } else { "key" };
         let (count, keys) = (counted(self.history.len(), "transaction"), counted(self.history.keys(), what));

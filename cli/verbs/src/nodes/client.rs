@@ -14,22 +14,22 @@ use synod_runtime::{CallError, Client, Config, Operation, Outcome, proto::Status
 use super::{ConfigArg, duration, node_id};
 use crate::{algorithms, exit::Exit, failure::Failure};
 
-const EXITS: &str = "Exit codes: 0 done, 1 the key holds nothing or was not set, a member is down, or there is no leader, 2 usage or \
-                     refused, 3 no answer: the call may or may not take effect, 10 no node is reached.";
+const EXITS: &str = "Exit codes: 0 done, 1 the key is absent or was not set, a member is down, or there is no leader, 2 usage \
+                     error or refused, 3 no answer: the call may or may not take effect, 10 no node is reachable.";
 
 #[derive(Debug, Args)]
 struct Reach {
     #[command(flatten)]
     config: ConfigArg,
 
-    /// How long the call is tried again, at any node
+    /// How long to retry the call, at any node
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = duration, global = true)]
     timeout: Duration,
 }
 
 #[derive(Debug, Args)]
 struct At {
-    /// Make the call at this node alone; a follower forwards it to the leader
+    /// Send the call to this node only; a follower forwards it to the leader
     #[arg(long, value_name = "N", value_parser = node_id, global = true)]
     node: Option<u32>,
 }
@@ -43,9 +43,9 @@ impl At {
 const KV_EXAMPLES: &str = "\
 Examples:
   synod kv put colour blue
-  synod kv cas colour blue green      sets it only if it holds blue
+  synod kv cas colour blue green      sets it only if its value is blue
   synod kv get colour
-  synod kv cas lock --absent me       sets it only if it holds nothing
+  synod kv cas lock --absent me       sets it only if the key is absent
   synod kv list users/                prints the keys that begin with users/
   synod kv put -- -key -value         `--` ends the options
   synod kv get colour --node 2        asks n2, and no other node";
@@ -65,36 +65,36 @@ pub(crate) struct KvArgs {
 
 #[derive(Debug, Subcommand)]
 enum Kv {
-    /// Print what the key holds, and a newline
+    /// Print the value of a key, and a newline
     Get { key: String },
-    /// Have the key hold the value; without one, all of stdin
+    /// Set a key to the value, or to all of stdin if no value is given
     #[command(allow_negative_numbers = true)]
     Put { key: String, value: Option<String> },
-    /// Put the value behind what the key holds
+    /// Append to the value of a key
     #[command(allow_negative_numbers = true)]
     Append { key: String, value: String },
-    /// Have the key hold nothing
+    /// Delete a key
     #[command(alias = "del")]
     Delete { key: String },
-    /// Put the value if the key holds the expected one
+    /// Compare and set: write the value only if the key has the expected one
     #[command(
         allow_negative_numbers = true,
         override_usage = "synod kv cas [OPTIONS] <KEY> <EXPECTED> <VALUE>\n       synod kv cas [OPTIONS] <KEY> --absent <VALUE>"
     )]
     Cas {
         key: String,
-        /// The value that the key must hold; left out with --absent
+        /// The value that the key must have; omit it with --absent
         expected: String,
         value: Option<String>,
-        /// Expect the key to hold nothing
+        /// Expect the key to be absent
         #[arg(long)]
         absent: bool,
     },
-    /// Print the keys that begin with the prefix, one on each line, in the order of their bytes
+    /// Print the keys with this prefix, one per line, in byte order
     #[command(alias = "ls", allow_negative_numbers = true)]
     List {
         prefix: Option<String>,
-        /// Print each key as a string of JSON, for keys with line breaks
+        /// Print each key as a JSON string, for keys with line breaks
         #[arg(long)]
         json: bool,
     },
@@ -156,14 +156,14 @@ fn piped() -> Result<String, Failure> {
 
 const CALL_EXAMPLES: &str = "\
 Examples:
-  synod call '{\"Put\":7}'      a request as JSON, as traces and replay files have it
+  synod call '{\"Put\":7}'      a request in JSON, as in traces and replay files
   synod call '\"Get\"'
   synod call x=1 --node 2     makes the call at n2, and at no other node";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{CALL_EXAMPLES}\n\n{EXITS}"))]
 pub(crate) struct CallArgs {
-    /// The request, as JSON or as it is typed on the stage
+    /// The request, in JSON or in the short form of `synod play`, such as x=1
     request: String,
 
     #[command(flatten)]
@@ -224,7 +224,7 @@ fn make(mut client: Client, operation: &Operation, timeout: Duration) -> Result<
 const ADMIN_EXAMPLES: &str = "\
 Examples:
   synod admin status
-  synod admin transfer 2                    n2 leads from now on
+  synod admin transfer 2                    make n2 the leader
   synod admin members 1,2,4 --learners 5    n3 may be shut down afterwards";
 
 #[derive(Debug, Args)]
@@ -239,26 +239,26 @@ pub(crate) struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Admin {
-    /// Show each node as it sees things; fail if a member is down or there is no leader
+    /// Show the status of each node; fail if a member is down or there is no leader
     Status {
-        /// One JSON document on stdout
+        /// Print the status as JSON
         #[arg(long)]
         json: bool,
     },
-    /// Make exactly these nodes the members
+    /// Change the membership to exactly these voters
     Members {
         #[arg(value_parser = node_id, value_delimiter = ',', required = true)]
         voters: Vec<u32>,
-        /// These get the log, and do not vote
+        /// Members that receive the log and do not vote
         #[arg(long, value_parser = node_id, value_delimiter = ',')]
         learners: Vec<u32>,
     },
-    /// Make this voter the leader
+    /// Transfer the leadership to this voter
     Transfer {
         #[arg(value_parser = node_id)]
         to: u32,
     },
-    /// Have a node write its state to a snapshot, and remove the log before it
+    /// Make a node write a snapshot and compact its log
     Snapshot {
         #[arg(value_parser = node_id)]
         node: u32,

@@ -39,15 +39,15 @@ const EXAMPLES: &str = "\
 Examples:
   synod cluster raft --nodes 5                        then, in another terminal: synod kv put colour blue
   synod cluster raft --otlp http://127.0.0.1:4317     every message in Jaeger: docs/jaeger.md
-  synod cluster raft --record run                     run/trace.jsonl after Ctrl-C, for films and `synod conform`
+  synod cluster raft --record run                     write run/trace.jsonl at Ctrl-C, for `synod trace` and `conform`
   synod cluster raft --nodes 5 --cuttable             then, in another terminal:
   synod cluster cut 1,2                               n1 and n2 are partitioned from the others
   synod cluster cut 3 4 --one-way                     n4 hears nothing from n3, and n3 still hears n4
   synod cluster heal                                  all links work again
 
-Kill a node by its pid, with `kill -9`, and watch the others. It is started again after some seconds.
-The folder keeps the config, each node's data, and each node's log. A second start goes on from it;
---port, --set and --tls then change the config for good.";
+Kill a node with `kill -9 PID`, and watch the others. The node restarts after a few seconds.
+The directory keeps the config and each node's data and log, and a second start continues from it.
+--port, --set and --tls then change the config permanently.";
 
 const USUAL_PORT: u16 = 7001;
 /// The port of a node's `/metrics` is so much above its own.
@@ -64,18 +64,19 @@ pub(crate) struct ClusterArgs {
     #[command(subcommand)]
     change: Option<Change>,
 
-    /// Which algorithm
+    /// The algorithm to run
     #[arg(value_parser = args::algorithm(), required = true)]
     algorithm: Option<&'static Entry>,
 
     #[command(flatten)]
     shape: Shape,
 
-    /// The cluster's folder
+    /// The cluster's directory
     #[arg(long, value_name = "DIR", default_value = FOLDER)]
     dir: PathBuf,
 
-    /// The port of n1; the others follow it, and each node's metrics are 100 above [default: 7001]
+    /// The port of n1. The other nodes take the next ports, and each serves metrics at its port + 100 [default:
+    /// 7001]
     #[arg(long, value_name = "PORT", value_parser = args::whole::<u16>(1..=65_000))]
     port: Option<u16>,
 
@@ -86,11 +87,11 @@ pub(crate) struct ClusterArgs {
     #[arg(long)]
     cuttable: bool,
 
-    /// A node that has ended is started again after this time
+    /// Restart a node this long after it exits
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
     restart_after: Duration,
 
-    /// This node's data is lost or damaged: set it aside, and have the node join anew. A sound folder is left alone
+    /// Move this node's lost or damaged data aside, and let the node rejoin. Intact data is kept
     #[arg(long, value_name = "NODE", value_parser = super::node_id)]
     replace_disk_of: Option<u32>,
 

@@ -45,13 +45,13 @@ fn changes(name: &str, before: &Json, after: &Json) -> Vec<(String, Json)> {
     }
 }
 
-/// Says why this node cannot join anew after the loss of its disk, if it cannot.
+/// Says why this node cannot rejoin after the loss of its disk, if it cannot.
 pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId) -> Option<String> {
     let algorithm = entry.name();
     let setting = |name: &str| name.split('.').fold(node_config, |json, field| &json[field]);
     if !entry.subject.faults.contains(&Fault::Wipe) {
         return Some(format!(
-            "a node of {algorithm} cannot join anew after the loss of its disk; go on without {id}"
+            "a node of {algorithm} cannot rejoin after the loss of its disk; go on without {id}"
         ));
     }
     // The settings may name other masters than those that the simulator spares.
@@ -65,19 +65,19 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
     };
     if keeps_its_disk {
         return Some(format!(
-            "{id} is a master of this {algorithm} cluster, and cannot join anew after the loss of its disk: no server knows what it decided"
+            "{id} is a master of this {algorithm} cluster, and cannot rejoin after the loss of its disk: no server knows what it decided"
         ));
     }
     // One of two nodes is no majority. It is enough only where the other may be a spare, or where it has a replica of each key.
     let has_spares = setting("spares").as_array().is_some_and(|spares| !spares.is_empty());
     if nodes <= 2 && !has_spares && setting("replicas").as_u64() < Some(2) {
         return Some(format!(
-            "{id} cannot join anew after the loss of its disk: too few other nodes are left to let it in"
+            "{id} cannot rejoin after the loss of its disk: too few other nodes are left to let it in"
         ));
     }
     let (name, value) = settings(entry, nodes).into_iter().find(|(name, value)| setting(name) != value)?;
     Some(format!(
-        "a node of {algorithm} can join anew after the loss of its disk only with the setting {name} = {value}"
+        "a node of {algorithm} can rejoin after the loss of its disk only with the setting {name} = {value}"
     ))
 }
 

@@ -21,9 +21,9 @@ use crate::{
 
 const CERTS_EXAMPLES: &str = "\
 Examples:
-  synod certs --config cluster.toml      into the folder that the file names as `certs`
+  synod certs --config cluster.toml      writes into the directory that the config names as `certs`
 
-A second run keeps the authority and renews the other certificates. Running nodes read the new files within a second.";
+A second run keeps the CA and renews the other certificates. Running nodes read the new files within a second.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{CERTS_EXAMPLES}\n\n{}", exit::HELP))]
@@ -31,7 +31,7 @@ pub(crate) struct CertsArgs {
     #[command(flatten)]
     config: ConfigArg,
 
-    /// How long the certificates of the nodes and of the client are valid
+    /// Validity period of the node and client certificates
     #[arg(long, value_name = "TIME", default_value = "365d", value_parser = duration)]
     valid_for: Duration,
 }
@@ -55,12 +55,12 @@ Examples:
   synod merge run                                   writes run/trace.jsonl
   synod trace run/trace.jsonl --html film.html
 
-`synod cluster` and `synod torture` do this by themselves. For nodes on several machines, copy their files into one folder.";
+`synod cluster` and `synod torture` merge automatically. For nodes on several machines, copy their files into one directory.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{MERGE_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct MergeArgs {
-    /// The folder that the nodes had as --record
+    /// The directory that the nodes were given as --record
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }
@@ -78,7 +78,7 @@ pub(super) fn merge_folder(folder: &Path) -> Result<Exit, Failure> {
     })?;
     let trace = word(&trace.display().to_string()).into_owned();
     println!(
-        "{trace} has {} steps; for a film: {} trace {trace} --html film.html",
+        "{trace} has {} steps; for an HTML timeline: {} trace {trace} --html film.html",
         grouped(merged.steps),
         program()
     );

@@ -19,15 +19,15 @@ use crate::{args, failure::Failure};
 
 #[derive(Debug, Args)]
 pub(super) struct Shape {
-    /// How many nodes [default: as `synod run` has]
+    /// Number of nodes [default: as in `synod run`]
     #[arg(long, value_name = "N", value_parser = args::whole::<u32>(1..=99))]
     pub(super) nodes: Option<u32>,
 
-    /// Change a setting of the nodes, as for `synod run`: node.election_timeout=300ms..600ms
+    /// Override a setting of the nodes, as in `synod run`: node.election_timeout=300ms..600ms
     #[arg(long, value_name = "node.NAME=VALUE", value_parser = setting)]
     pub(super) set: Vec<(String, String)>,
 
-    /// Speak mutual TLS, with certificates that are made in the folder
+    /// Use mutual TLS, with certificates that are created in the cluster's directory
     #[arg(long)]
     pub(super) tls: bool,
 }

@@ -27,19 +27,19 @@ Examples:
   synod node raft --id 1 --config cluster.toml            docs/cluster.md describes the file
   synod node raft --id 1 --otlp http://127.0.0.1:4317     with spans for Jaeger
   synod node raft --id 2 --replaced-disk 1                after the first loss of n2's data folder
-  synod node raft --id $ID --replaced-disk n2:1           the same, with arguments for all nodes
+  synod node raft --id $ID --replaced-disk n2:1           the same, in a form that every node can be given
 
-The node logs to stderr, as much as RUST_LOG says. It reads changed addresses and certificates while it runs. SIGTERM or Ctrl-C shuts it
-down; a leader of Raft hands over first. SYNOD_REPLACED_DISK=n2:1 in the environment stands for --replaced-disk n2:1.";
+The node logs to stderr, at the level in RUST_LOG. It reloads addresses and certificates while it runs. SIGTERM or Ctrl-C shuts it
+down; a Raft leader transfers its leadership first. SYNOD_REPLACED_DISK=n2:1 in the environment means --replaced-disk n2:1.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct NodeArgs {
-    /// Which algorithm
+    /// The algorithm to run
     #[arg(value_parser = args::algorithm())]
     algorithm: &'static Entry,
 
-    /// Which node of the config this is
+    /// This node's id in the config
     #[arg(long, value_name = "N", value_parser = node_id)]
     id: u32,
 
@@ -49,12 +49,12 @@ pub(crate) struct NodeArgs {
     #[command(flatten)]
     watching: Watching,
 
-    /// The data of this node, or of NODE, is lost or damaged for the Nth time: set what is left aside, and join anew. A sound folder is
-    /// left alone
+    /// Declare that this node, or NODE, has lost its data for the Nth time: move the rest aside, and rejoin. Intact
+    /// data is kept
     #[arg(long, value_name = "[NODE:]N", value_parser = disks::replaced)]
     replaced_disk: Option<disks::Replaced>,
 
-    /// Lose what is not synced when the process is killed, and have the small limits of a simulated run
+    /// Lose unsynced writes when the process is killed, and use the small limits of a simulated run
     #[arg(long, hide = true)]
     tortured: bool,
 

@@ -24,28 +24,28 @@ use crate::{algorithms, exit::Exit, failure::Failure, verbs::grouped};
 
 const RESTORE_EXAMPLES: &str = "\
 Examples:
-  synod admin restore monday.backup --check                     reads it, and writes nothing
-  synod admin restore monday.backup --config new.toml           the folders of all nodes, on this machine
-  synod admin restore old/n3 --config new.toml --id 2           the folder of n2, from a surviving folder
+  synod admin restore monday.backup --check                     verify the backup, and write nothing
+  synod admin restore monday.backup --config new.toml           restore all nodes on this machine
+  synod admin restore old/n3 --config new.toml --id 2           restore n2 from a surviving data folder
 
 The config needs a name that no cluster has had, and may have other nodes. Restore all nodes from the same source before you start any.";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Task {
-    /// Write all keys of a running cluster to a file
+    /// Back up all keys of a running cluster to a file
     Backup {
-        /// An earlier backup in this file is replaced when the new one is complete
+        /// The backup file; an earlier backup there is replaced when the new one is complete
         file: PathBuf,
     },
-    /// Make the data folders of a new cluster from a backup, or from one surviving data folder
+    /// Create the data folders of a new cluster from a backup, or from one surviving data folder
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore {
-        /// The backup, or the data folder of a node that is down. It is not changed
+        /// The backup, or the data folder of a stopped node; it is only read
         source: PathBuf,
-        /// Only the folders of these nodes [default: all nodes of the config]
+        /// Restore only these nodes [default: all nodes of the config]
         #[arg(long, value_name = "N", value_parser = node_id, value_delimiter = ',')]
         id: Vec<u32>,
-        /// Only read the source, and say what it holds
+        /// Only verify the source, and print a summary of it
         #[arg(long, conflicts_with = "id")]
         check: bool,
     },

@@ -36,15 +36,15 @@ use crate::{
 
 const EXAMPLES: &str = "\
 Examples:
-  synod torture raft --for 60s                        five processes, all faults of machines and networks
+  synod torture raft --for 60s                        five processes, with process and network faults
   synod torture raft --for 10s --faults crash --record run
-  synod torture chain --faults all,mistakes           an operator's mistakes too
-  synod torture raft --config cluster.toml            only the clients, for a new cluster that you strike yourself
+  synod torture chain --faults all,mistakes           also inject operator errors
+  synod torture raft --config cluster.toml            only run the clients, against a new cluster with your own nemesis
 
-Faults: crash is SIGKILL with the loss of all that was not synced, and pause is SIGSTOP. Proxies between the nodes
-make partition, one-way, delay and loss. An operator's mistakes must be refused or do no harm: lost-folder, old-copy,
-replaced-disk for a sound folder, lost-disk, added-nodes and other-cluster. docs/torture.md describes them.
-Ctrl-C ends the faults early, and the run is still judged.";
+Faults: crash is SIGKILL with the loss of all unsynced writes, and pause is SIGSTOP. Proxies between the nodes inject
+partition, one-way, delay and loss. Operator errors must be refused or do no harm: lost-folder, old-copy,
+replaced-disk on an intact folder, lost-disk, added-nodes and other-cluster (docs/torture.md).
+Ctrl-C ends the faults early, and the history is still checked.";
 
 /// The checker may take so many steps for each call, and a million more.
 const STEPS_PER_CALL: u64 = 1_000;
@@ -54,28 +54,28 @@ const MARK: &str = "made-by-torture";
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct TortureArgs {
-    /// Which algorithm
+    /// The algorithm to test
     #[arg(value_parser = args::algorithm())]
     algorithm: &'static Entry,
 
-    /// How long faults strike
+    /// How long to inject faults
     #[arg(long = "for", value_name = "TIME", default_value = "60s", value_parser = duration)]
     lasts: Duration,
 
     #[command(flatten)]
     shape: Shape,
 
-    /// Which faults strike, with commas between them: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
-    /// replaced-disk, lost-disk, added-nodes, other-cluster; all stands for the first six, and mistakes for the last six; or none
-    /// [default: those of the first six that the algorithm is made for]
+    /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
+    /// replaced-disk, lost-disk, added-nodes, other-cluster. Or all (the first six), mistakes (the last six), or
+    /// none [default: those of the first six that the algorithm tolerates]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
-    /// How many clients call at once
+    /// Number of concurrent clients
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = args::whole::<u32>(1..=256))]
     clients: u32,
 
-    /// At most so many calls a second, of all clients together
+    /// Maximum calls per second, over all clients
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = args::whole::<u32>(1..=1_000_000))]
     rate: u32,
 
@@ -83,18 +83,18 @@ pub(crate) struct TortureArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
 
-    /// The folder for the nodes' data and logs, and for the history [default: synod-out/ALGORITHM-torture-SEED]
+    /// Directory for the nodes' data and logs, and for the history [default: synod-out/ALGORITHM-torture-SEED]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 
-    /// Call the cluster that this file describes, and start and strike nothing
+    /// Use the running cluster of this config; start no node and inject no fault
     #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "set", "tls", "faults", "otlp", "record"])]
     config: Option<PathBuf>,
 
     #[command(flatten)]
     watching: Watching,
 
-    /// One JSON document on stdout instead of the story
+    /// Print the result as JSON
     #[arg(long, conflicts_with = "record")]
     json: bool,
 }
@@ -174,7 +174,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         .map(BufWriter::new)
         .and_then(|mut file| history.write(&mut file).and_then(|()| file.flush()));
     written.map_err(unwritable(&path))?;
-    eprintln!("judging {} calls …", grouped(calls.len() as u64));
+    eprintln!("checking {} calls …", grouped(calls.len() as u64));
     let promise = history.judge(1_000_000 + STEPS_PER_CALL * calls.len() as u64);
     let verdicts = verdicts(&report, nodes, ((entry.real.promise)(), promise));
     let answered = calls.iter().filter(|call| call.returned.is_some()).count() as u64;

@@ -44,7 +44,7 @@ impl<'a> Filmed<'a> {
         }
         let Some((model, violation, _)) = &self.found else {
             eprintln!(
-                "--html: no model breaks, so there is no film; --cfg names one that must, such as wit_… or bug_…"
+                "--html: no model has a counterexample, so there is no film (HTML timeline); name one that has with --cfg, such as wit_… or bug_…"
             );
             return Ok(());
         };

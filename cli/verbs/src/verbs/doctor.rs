@@ -178,7 +178,7 @@ fn start(entry: &Entry, program: &Path, what: &str, seeds: Seeds) -> anyhow::Res
 type Fresh = JoinHandle<io::Result<Output>>;
 
 fn output_of(fresh: Fresh) -> anyhow::Result<String> {
-    let output = fresh.join().map_err(|_| anyhow!("whoever read the fresh process panicked"))?;
+    let output = fresh.join().map_err(|_| anyhow!("the thread that reads the child process panicked"))?;
     let output = output.context("the fresh process cannot be read")?;
     if !output.status.success() {
         bail!("started again, it ended with {}: {}", output.status, String::from_utf8_lossy(&output.stderr));

@@ -10,10 +10,10 @@ use crate::{
 
 const EXAMPLES: &str = "\
 Examples:
-  synod lab list                         the labs, in the order of a course
-  synod lab start ping ../ping           a project with a handout, and three functions to write
-  synod lab hint --level 2               in a project: help with the part that failed last
-  synod lab grade class/* --format csv   the points of a class";
+  synod lab list                         list the labs in course order
+  synod lab start ping ../ping           create a project with a handout and three functions to write
+  synod lab hint --level 2               in a project: a hint for the part that failed last
+  synod lab grade class/* --format csv   grade a class";
 
 #[derive(Debug, Args)]
 // clap names a group after each struct, and the flattened one has the same name.

@@ -22,23 +22,24 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = SHELL_EXAMPLES)]
 pub(crate) struct CompletionsArgs {
-    /// Which shell
+    /// The shell
     pub shell: Shell,
 }
 
 const MAN_EXAMPLES: &str = "\
 Examples:
-  synod man | man -l -                           read it
-  synod man run | man -l -                       the page of a verb
-  synod man --out ~/.local/share/man/man1        all pages, for `man synod` and `man synod-run`";
+  synod man | man -l -                           read the main page
+  synod man run | man -l -                       read the page of one command
+  synod man --out ~/.local/share/man/man1        install all pages, for `man synod` and `man synod-run`";
 
 #[derive(Debug, Args)]
 #[command(after_help = MAN_EXAMPLES)]
 pub(crate) struct ManArgs {
-    /// Of which verb [default: of the program]
+    /// The command whose page to print [default: the main page]
+    #[arg(value_name = "COMMAND")]
     pub verb: Option<String>,
 
-    /// Write all pages into this folder
+    /// Write all pages into this directory
     #[arg(long, value_name = "DIR", conflicts_with = "verb")]
     pub out: Option<PathBuf>,
 }
@@ -68,7 +69,7 @@ pub(crate) fn man(args: &ManArgs) -> Result<Exit, Failure> {
     let Some(verb) = &args.verb else { return print(render(&page(&cli))?) };
     let Some(command) = pages(&cli).find(|command| command.get_name() == verb) else {
         let names: Vec<_> = pages(&cli).skip(1).map(Command::get_name).collect();
-        let why = format!("there is no verb {verb}; there are: {}", names.join(", "));
+        let why = format!("there is no command {verb}; there are: {}", names.join(", "));
         return Err(Failure::usage(anyhow::anyhow!(why)));
     };
     print(render(&page(command))?)

@@ -25,53 +25,53 @@ pub(crate) use typed::typed;
 
 const EXAMPLES: &str = "\
 Examples:
-  synod mapreduce wordcount texts/ --out counts       how often each word occurs, in all files of a folder
+  synod mapreduce wordcount texts/ --out counts       count the words in all files of a directory
   synod mapreduce grep --pattern error a.log b.log --out errors
-  synod mapreduce sort big.txt --out sorted --reducers 8    `cat sorted/part-*` is the text in order
-  synod mapreduce index texts/ --out index --kill-workers 9     with workers that are killed on the way
-  synod mapreduce streaming texts/ --mapper ./map.py --reducer ./reduce.py --out out    programs of your own
+  synod mapreduce sort big.txt --out sorted --reducers 8    `cat sorted/part-*` prints the sorted text
+  synod mapreduce index texts/ --out index --kill-workers 9     kill nine workers during the job
+  synod mapreduce streaming texts/ --mapper ./map.py --reducer ./reduce.py --out out    run your own programs
   synod mapreduce streaming -files map.py,reduce.py -mapper map.py -reducer reduce.py -input texts -output out
-      a job as it was typed for Hadoop: this stands for `hadoop jar hadoop-streaming.jar` or `mapred streaming`
+      a Hadoop job: `synod mapreduce streaming` replaces `hadoop jar hadoop-streaming.jar` or `mapred streaming`
 
-The output has a file for each reduce task: part-00000, part-00001 and so on. docs/mapreduce.md has the jobs, and how
-to write one.";
+Each reduce task writes one file: part-00000, part-00001 and so on. docs/mapreduce.md describes the jobs.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct MapReduceArgs {
-    /// What is computed
+    /// The job to run
     #[arg(value_parser = job())]
     pub job: &'static str,
 
-    /// Files, folders with files, and `-` for standard input; packed by gzip or zstd or not
+    /// Files, directories, or `-` for standard input; plain, or compressed with gzip or zstd
     #[arg(value_name = "INPUT", required_unless_present = "input")]
     pub inputs: Vec<PathBuf>,
 
-    /// The folder for the output; it must be new or empty
+    /// The output directory, which must be new or empty
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
 
-    /// What `grep` looks for: these very bytes
+    /// The literal text that `grep` searches for
     #[arg(long, value_name = "TEXT", required_if_eq("job", "grep"), allow_hyphen_values = true)]
     pub pattern: Option<String>,
 
-    /// Worker processes [default: one per core]
+    /// Number of worker processes [default: one per core]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=256), allow_negative_numbers = true)]
     pub workers: Option<u32>,
 
-    /// Reduce tasks, and so files in the output; `grep` has one. With 0, the output of `streaming` is what the mappers print [default: as many as workers]
+    /// Number of reduce tasks and output files; `grep` has one, and 0 makes `streaming` a map-only job [default: one
+    /// per worker]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(0..=10_000), allow_negative_numbers = true)]
     pub reducers: Option<u32>,
 
-    /// What each worker may use to sort: 64MiB, 1GB
+    /// Sort memory of each worker, such as 64MiB or 1GB
     #[arg(long, value_name = "SIZE", value_parser = bytes, default_value = "64MiB")]
     pub memory: usize,
 
-    /// Kill so many worker processes on the way: the output is the same
+    /// Kill N worker processes during the job, to show that the output stays the same
     #[arg(long, value_name = "N", value_parser = whole::<u64>(0..=1_000), default_value = "0", allow_negative_numbers = true)]
     pub kill_workers: u64,
 
-    /// One JSON document on stdout
+    /// Print the report as JSON
     #[arg(long)]
     pub json: bool,
 

@@ -16,22 +16,22 @@ use crate::{
 
 const EXAMPLES: &str = "\
 Examples:
-  synod new my-register                       a register with a primary and backups, and its tests
-  synod new my-register --path ../synod       with the library from this checkout
-  synod new my-register --git https://…       with the library from a Git repository";
+  synod new my-register                       a primary-backup register, with its tests
+  synod new my-register --path ../synod       depend on this checkout of Synod
+  synod new my-register --git https://…       depend on a Git repository";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct NewArgs {
-    /// The folder, which is made or is empty; its name is the name of the crate and of the algorithm
+    /// A new or empty directory; its name becomes the name of the crate and of the algorithm
     #[arg(value_name = "NAME")]
     pub folder: PathBuf,
 
-    /// Take the library from this checkout of Synod [default: the one that this program was built from]
+    /// Depend on this checkout of Synod [default: the one that this program was built from]
     #[arg(long, value_name = "DIR", conflicts_with = "git")]
     pub path: Option<PathBuf>,
 
-    /// Take the library from a Git repository
+    /// Depend on Synod in this Git repository
     #[arg(long, value_name = "URL")]
     pub git: Option<String>,
 }

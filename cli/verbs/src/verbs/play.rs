@@ -34,27 +34,29 @@ use stage::{Answer, Stage};
 
 const EXAMPLES: &str = "\
 Examples:
-  synod play raft                                  three servers that nobody started an election in yet
+  synod play raft                                  three servers, before the first election
   synod play 2pc --nodes 4                         another algorithm, and a larger cluster
-  synod play synod-out/sweep-3pc/3pc-seed-2.replay.jsonl   what a sweep found: take steps back, and do otherwise
-  synod play film.html --step 120                  continue from a step of a film";
+  synod play synod-out/sweep-3pc/3pc-seed-2.replay.jsonl   a counterexample: undo steps and try others
+  synod play film.html --step 120                  continue from a step of a film (an HTML timeline)
+
+The page is called the stage. On it you deliver or drop messages, fire timers, crash nodes and undo steps (docs/stage.md).";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct PlayArgs {
-    /// An algorithm, a film, or a counterexample that `synod sweep`, `synod check` or `synod shrink` wrote
+    /// An algorithm, an HTML timeline, or a counterexample from `synod sweep`, `synod check` or `synod shrink`
     #[arg(value_name = "ALGORITHM|FILE")]
     pub what: String,
 
-    /// How many nodes there are [default: 3, or what the algorithm needs]
+    /// Number of nodes [default: 3, or as many as the algorithm needs]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=9), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 
-    /// Begin after this step of the file, as its film numbers them [default: after the last one]
+    /// Start after this step of the file, numbered as in its timeline [default: the last step]
     #[arg(long, value_name = "N", value_parser = whole::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub step: Option<u64>,
 
-    /// The port of 127.0.0.1 at which the page is [default: a free one]
+    /// Serve the page on this port of 127.0.0.1 [default: a free port]
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub port: u16,
 }
@@ -84,7 +86,9 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     let address = server.server_addr().to_string();
     // The address has a secret in it, so that only somebody who sees this terminal can give orders.
     let token = format!("{:016x}{:016x}", RandomState::new().hash_one(1), RandomState::new().hash_one(2));
-    println!("the stage: http://{address}/{token}/\n\nOpen it in a browser. Ctrl-C ends it.");
+    println!(
+        "the stage: http://{address}/{token}/\n\nOpen this interactive debugger in a browser. Ctrl-C ends it."
+    );
     let mut door = Door { address, token, stage };
     for mut request in server.incoming_requests() {
         let answer = door.answer(&mut request);
@@ -145,13 +149,13 @@ fn subject_and_beginning(
     let found = found.map_err(Failure::of_file(file))?;
     if found.needs_timing() && args.step.is_none() && !found.is_violated() {
         return Err(usage(format!(
-            "{}: say from which step of this run to continue, as in --step 120; the film has a button that tells",
+            "{}: say from which step of this run to continue, as in --step 120; the film's button \"continue from here\" shows the command",
             file.display()
         )));
     }
     if found.needs_timing() && args.step.is_none() {
         return Err(usage(format!(
-            "{}: this violation needs its times, and a stage has none; see it with `synod replay`",
+            "{}: this violation depends on timing, and the debugger has no clocks; see it with `synod replay`",
             file.display()
         )));
     }
@@ -170,7 +174,7 @@ fn origin_of_film(file: &Path) -> Result<Option<String>, Failure> {
     let origin = synod_film::origin_in(&String::from_utf8_lossy(&bytes));
     origin.map(Some).ok_or_else(|| {
         Failure::usage(anyhow::anyhow!(
-            "{}: this page does not say how to make its run again; film the run anew with `synod run --html` or `synod replay --html`",
+            "{}: this page lacks the data to repeat its run; write it again with `synod run --html` or `synod replay --html`",
             file.display()
         ))
     })

@@ -24,33 +24,33 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(after_help = exit::HELP)]
 pub(crate) struct ReplayArgs {
-    /// A counterexample: what `synod sweep`, `synod check` or `synod shrink` wrote
+    /// A counterexample from `synod sweep`, `synod check` or `synod shrink`
     pub file: PathBuf,
 
     /// Stop after this step of the diagram
     #[arg(long, value_name = "STEP", value_parser = whole::<usize>(0..=u64::MAX), allow_negative_numbers = true)]
     pub until: Option<usize>,
 
-    /// Show the whole state of this node, as it is then
+    /// Print the full state of this node after the last replayed step
     #[arg(long, value_name = "NODE", value_parser = node)]
     pub state: Option<NodeId>,
 
-    /// Go through it step by step, forwards and backwards: commands are read from stdin
+    /// Step forwards and backwards interactively, with commands from stdin
     #[arg(long, conflicts_with_all = ["until", "state", "json"])]
     pub walk: bool,
 
     #[command(flatten)]
     pub film: FilmOfFound,
 
-    /// Also draw all of it as one SVG, for a slide or a page
+    /// Also draw the counterexample as an SVG sequence diagram
     #[arg(long, value_name = "FILE", conflicts_with = "walk")]
     pub svg: Option<PathBuf>,
 
-    /// The file was edited by hand: carry out what it says, and skip what cannot happen
+    /// Accept a file that was edited by hand, and skip its impossible actions
     #[arg(long)]
     pub edited: bool,
 
-    /// One JSON document on stdout
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
 }

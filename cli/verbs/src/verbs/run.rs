@@ -76,7 +76,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     if run.violation.is_none() {
         for rule in &run.idle_rules {
             eprintln!(
-                "warning: rule {rule} of the scenario never struck anybody: its moment did not come, or there was nobody for it"
+                "warning: rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
             );
         }
     }
@@ -223,7 +223,7 @@ pub(crate) fn warn_of_idle_damage(name: &str, config: &Config, is_asked_for: &dy
     let idle: Vec<&str> = idle.map(Fault::name).collect();
     if !idle.is_empty() {
         eprintln!(
-            "warning: {} will strike no disk: {name} cannot do without any of its {nodes} nodes. --set disk.damaged_at_most=1 has it strike all the same",
+            "warning: {} will damage no disk: {name} cannot do without any of its {nodes} nodes. --set disk.damaged_at_most=1 injects the fault anyway",
             idle.join(", "),
         );
     }

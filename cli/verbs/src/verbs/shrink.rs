@@ -32,18 +32,18 @@ pub(crate) struct ShrinkArgs {
     /// A counterexample, or the trace.jsonl of a run that failed
     pub file: PathBuf,
 
-    /// Where the shorter counterexample goes [default: beside FILE, with `.shrunk.replay.jsonl` for its ending]
+    /// The output file [default: next to FILE, with the ending `.shrunk.replay.jsonl`]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
 
     #[command(flatten)]
     pub film: FilmOfFound,
 
-    /// The file was edited by hand: carry out what it says, and skip what cannot happen
+    /// Accept a file that was edited by hand, and skip its impossible actions
     #[arg(long)]
     pub edited: bool,
 
-    /// One JSON document on stdout
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
 }

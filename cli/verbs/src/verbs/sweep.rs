@@ -316,7 +316,7 @@ fn tally_of(path: &Path) -> anyhow::Result<Tally> {
     let refuse = |why: String| anyhow::anyhow!("{}: {why}", path.display());
     let text = fs::read_to_string(path).map_err(|error| refuse(unreadable(&error)))?;
     let value: serde_json::Value = serde_json::from_str(&text)
-        .map_err(|error| refuse(format!("it is no tally of a sweep, or it was cut short ({error})")))?;
+        .map_err(|error| refuse(format!("it is not a sweep report, or it was cut short ({error})")))?;
     match value["schema"].as_str() {
         Some(SCHEMA) => {}
         other => {
@@ -324,8 +324,8 @@ fn tally_of(path: &Path) -> anyhow::Result<Tally> {
             return Err(refuse(format!("it has {other}, and this program reads {SCHEMA}: sweep again")));
         }
     }
-    let tally: Tally =
-        serde_json::from_value(value).map_err(|error| refuse(format!("it is no whole tally ({error})")))?;
+    let tally: Tally = serde_json::from_value(value)
+        .map_err(|error| refuse(format!("it is an incomplete sweep report ({error})")))?;
     tally.check().map_err(|why| refuse(format!("{why}; was it edited? Sweep this part again")))?;
     Ok(tally)
 }

@@ -23,14 +23,14 @@ use crate::{
 const EXAMPLES: &str = "\
 Examples:
   synod run raft --seed 7 --ops 20 --files trace      records synod-out/raft-seed-7/trace.jsonl
-  synod trace synod-out/raft-seed-7/trace.jsonl       its steps, a line each, with their numbers
-  synod trace trace.jsonl --before 120 450            which of the two came first, and by which messages
-  synod trace trace.jsonl --html film.html            see it: lanes, messages, states, in any browser
-  synod trace trace.jsonl --svg run.svg --steps 80 140  a picture of these steps
+  synod trace synod-out/raft-seed-7/trace.jsonl       list its steps with their numbers
+  synod trace trace.jsonl --before 120 450            did one step happen before the other?
+  synod trace trace.jsonl --html film.html            write an HTML timeline of messages and states
+  synod trace trace.jsonl --svg run.svg --steps 80 140  draw these steps as a sequence diagram
   synod trace trace.jsonl --to shiviz > run.log       for https://bestchai.bitbucket.io/shiviz/
 
-Two steps are ordered if they are of one node or client, or if messages lead from one to the other.
-Otherwise they are concurrent: neither can have influenced the other, whatever their times say.";
+One step happens before another if it is an earlier step of the same node or client, or if a chain of messages leads
+from it to the other. Otherwise they are concurrent: neither can have influenced the other, whatever their times are.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
@@ -39,19 +39,19 @@ pub(crate) struct TraceArgs {
     #[arg(value_name = "TRACE")]
     pub trace: PathBuf,
 
-    /// Say how these two steps are ordered, and show the messages that lead from one to the other
+    /// Print the happens-before order of two steps, and the chain of messages between them
     #[arg(long, num_args = 2, value_names = ["A", "B"])]
     pub before: Option<Vec<usize>>,
 
-    /// Write the run for another program: shiviz
+    /// Convert the trace for another tool
     #[arg(long, value_name = "FORMAT", value_parser = ["shiviz"], conflicts_with = "before")]
     pub to: Option<String>,
 
-    /// Write a film of the run: a page by itself, for any browser (docs/film.md)
+    /// Write a film of the run: a self-contained HTML timeline (docs/film.md)
     #[arg(long, value_name = "FILE", conflicts_with_all = ["before", "to"])]
     pub html: Option<PathBuf>,
 
-    /// Draw a stretch of the run, for a slide or a paper [default steps: those around what the film opens at]
+    /// Draw part of the run as an SVG sequence diagram [default: the steps around the violation or the main event]
     #[arg(long, value_name = "FILE", conflicts_with_all = ["before", "to", "html"])]
     pub svg: Option<PathBuf>,
 
@@ -59,7 +59,7 @@ pub(crate) struct TraceArgs {
     #[arg(long, num_args = 2, value_names = ["FIRST", "LAST"], requires = "svg")]
     pub steps: Option<Vec<u64>>,
 
-    /// One JSON document on stdout; with --before
+    /// Print the result of --before as JSON
     #[arg(long, requires = "before")]
     pub json: bool,
 }

@@ -69,7 +69,7 @@ fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
     for (algorithm, count, settings, why) in [
         ("raft", 1, "", "too few other nodes"),
         ("raft", 2, "", "too few other nodes"),
-        ("multipaxos", 3, "", "cannot join anew"),
+        ("multipaxos", 3, "", "cannot rejoin"),
         ("chain", 4, "rejoins = false", "only with the setting rejoins = true"),
         ("craq", 4, "master = 1\nservers = [2, 3, 4]", "n1 is a master"),
         ("chain", 3, "master = 3\nservers = [1, 2, 3]", "only with the setting rejoins = true"),

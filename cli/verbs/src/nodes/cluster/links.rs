@@ -42,7 +42,7 @@ Examples:
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Change {
-    /// Cut links between the nodes of a running cluster
+    /// Partition a running cluster: cut links between its nodes
     #[command(after_help = CUT, mut_arg("from", |from| from.required(true)))]
     Cut(Between),
     /// Heal links that were cut
@@ -64,7 +64,7 @@ pub(super) struct Between {
     #[arg(long, requires = "from")]
     one_way: bool,
 
-    /// The cluster's folder
+    /// The cluster's directory
     #[arg(long, value_name = "DIR", default_value = FOLDER)]
     dir: PathBuf,
 }

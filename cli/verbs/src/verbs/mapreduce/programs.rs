@@ -11,37 +11,37 @@ use super::{
 use crate::args::whole;
 
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Options of `streaming`, which may be typed as for Hadoop Streaming, too")]
+#[command(next_help_heading = "Options of `streaming` (Hadoop Streaming's spellings work too)")]
 pub(crate) struct ProgramArgs {
-    /// A program that reads lines and prints lines `key TAB value`. No shell reads the command
+    /// The mapper: reads input lines and prints `key TAB value` lines. The command runs without a shell
     #[arg(long, value_name = "CMD", required_if_eq("job", "streaming"), allow_hyphen_values = true)]
     pub mapper: Option<String>,
 
-    /// A program that reads such lines, sorted by key, and prints the output
+    /// The reducer: reads those lines, sorted by key, and prints the output
     #[arg(long, value_name = "CMD", allow_hyphen_values = true)]
     pub reducer: Option<String>,
 
-    /// A program that adds up what mappers print, before it is kept; often that is the reducer
+    /// The combiner: aggregates a mapper's output before it is stored. Often the same as the reducer
     #[arg(long, value_name = "CMD", allow_hyphen_values = true)]
     pub combiner: Option<String>,
 
-    /// Files for the programs, which then run in a folder that has these. `PATH#NAME` gives one another name there
+    /// Files to put in the programs' working directory. `PATH#NAME` renames one
     #[arg(long, value_name = "PATH,…", value_delimiter = ',')]
     pub files: Vec<String>,
 
-    /// A variable for the programs
+    /// Set an environment variable for the programs
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair, allow_hyphen_values = true)]
     pub env: Vec<(String, String)>,
 
-    /// A property of the job, as in Hadoop: stream.num.map.output.key.fields=2. docs/mapreduce.md has the list
+    /// Set a Hadoop job property, such as stream.num.map.output.key.fields=2 (docs/mapreduce.md)
     #[arg(short = 'D', value_name = "NAME=VALUE", value_parser = pair)]
     pub property: Vec<(String, String)>,
 
-    /// A program that neither reads nor prints anything for so many seconds has failed; 0: none does [default: 600]
+    /// Fail a program that neither reads nor prints for this long; 0 disables the limit [default: 600]
     #[arg(long, value_name = "SECONDS")]
     pub timeout: Option<u64>,
 
-    /// How often a task is begun whose program fails [default: 1]
+    /// Maximum number of attempts for a task whose program fails [default: 1]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=100), allow_negative_numbers = true)]
     pub tries: Option<u32>,
 

@@ -233,7 +233,7 @@ impl Stage {
         let has_room = self.played.actions().len() < MOST_ACTIONS;
         has_room
             .then_some(())
-            .ok_or("so many actions are enough for a stage: save them, or go back".to_owned())
+            .ok_or("the debugger has reached its limit of actions: save them, or go back".to_owned())
     }
 
     fn act(&mut self, actions: Vec<Line>) -> Result<(), String> {
@@ -268,7 +268,7 @@ impl Stage {
             return Ok(());
         };
         self.return_to(before);
-        Err(format!("“{}” cannot be judged: {}", text.trim(), violation.story))
+        Err(format!("“{}” cannot be checked: {}", text.trim(), violation.story))
     }
 
     /// Lets the cluster go on until it is silent, or, for a single step, until something happens that has a caption.
@@ -320,7 +320,7 @@ impl Stage {
     fn continue_from(&mut self, step: u64) -> Result<(), String> {
         let actions = steps::actions_until(self.subject, &self.played, 0, step);
         if actions == self.played.actions().len() {
-            return Err("the stage is there already: choose an earlier step in the film".to_owned());
+            return Err("the cluster is at this step already: choose an earlier step in the film".to_owned());
         }
         self.before.push(self.now_in_full());
         lines(&mut self.played).truncate(actions);

@@ -39,7 +39,7 @@ pub(super) fn until(
     }
     let too_far = || {
         format!(
-            "a stage takes {MOST_ACTIONS} actions, and more lead there; choose an earlier step, or film a run with fewer --ops"
+            "the debugger takes at most {MOST_ACTIONS} actions, and this step needs more; choose an earlier step, or record a run with fewer --ops"
         )
     };
     if step > MOST_STEPS {
@@ -53,7 +53,7 @@ pub(super) fn until(
     played.course = Course::Actions(actions);
     let warning = scene.violation.map(|differing| {
         format!(
-            "{} is not in the state that it has in the film: the run relied on its clocks or on damaged disks, and a stage has neither",
+            "{} is not in the state that it has in the film: the run relied on its clocks or on damaged disks, and the debugger has neither",
             differing.story
         )
     });

@@ -161,7 +161,7 @@ impl Report {
         }
         writeln!(out, "again        {command}")?;
         if !verbose {
-            writeln!(out, "tell more    {command} --verbose")?;
+            writeln!(out, "more detail  {command} --verbose")?;
         }
         Ok(())
     }
