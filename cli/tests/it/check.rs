@@ -73,7 +73,7 @@ fn the_way_to_an_event_is_shown() {
     assert!(replayed.starts_with("  until a leader is elected; nothing was violated"), "{replayed}");
     assert!(replayed.contains("LEADS TERM 1") && replayed.ends_with("  nothing is violated\n"), "{replayed}");
     let never = stdout(&synod(&folder, &format!("{boot} --show another-leader-takes-over")));
-    assert!(never.contains("another-leader-takes-over did not come about"), "{never}");
+    assert!(never.contains("another-leader-takes-over did not occur"), "{never}");
 }
 
 /// The first scope of Raft has no clients. Whoever sees its tick is told which one has, and so is whoever asks for calls in it.

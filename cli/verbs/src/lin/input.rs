@@ -1,4 +1,4 @@
-//! A file as text, however it was saved: gzipped, in UTF-16, with a mark in front, with any ends of lines.
+//! Reads a file as text, whether it is gzipped or in UTF-16, with a byte order mark, and with any line endings.
 use std::{
     fs,
     io::{self, Read},

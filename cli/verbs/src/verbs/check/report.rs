@@ -102,7 +102,7 @@ impl Report {
             self.name_file(self.files.len().saturating_sub(2), &mut lines);
             lines.push(String::new());
         } else if let Some(event) = &self.show {
-            lines.push(format!("  no way is shown: {event} did not come about"));
+            lines.push(format!("  no path is shown: {event} did not occur"));
             lines.push(String::new());
         }
         match &self.exploration.found {

@@ -291,8 +291,7 @@ impl Stage {
             };
             let actions = step.map(|step| steps::actions_until(self.subject, &self.played, had, step));
             if actions.is_none() {
-                self.told =
-                    "nothing worth a word happens by itself: let a client ask, or crash a node".to_owned();
+                self.told = "nothing notable happens by itself: send a request, or crash a node".to_owned();
             }
             lines(&mut self.played).truncate(actions.unwrap_or(first_round));
             self.play(&GoOn::default());
