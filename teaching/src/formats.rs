@@ -7,7 +7,7 @@ use crate::{Grade, Scored};
 /// How grades are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// Each submission with its stories, and a table if there are several
+    /// Each submission with its feedback, and a table if there are several
     Text,
     /// A list with an object for each submission
     Json,
