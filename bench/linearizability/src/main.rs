@@ -11,10 +11,8 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
-use synod_linearizability::{
-    DataType, Format, History, HistoryBuilder, Operation, Options, Output, ReadOptions, Verdict, check,
-    generate::{Workload, operations, unique_operations},
-};
+use synod_bench_linearizability::{Case, with_wrong_answer};
+use synod_linearizability::{Format, History, Options, ReadOptions, Verdict, check};
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
@@ -28,110 +26,12 @@ fn main() -> Result<()> {
     }
 }
 
-/// Describes a synthetic history: its type, size, clients and lost answers.
-struct Case {
-    data_type: DataType,
-    /// `None`: every written value another.
-    values: Option<u64>,
-    operations: u64,
-    clients: u64,
-    /// None of them: all operations are on one object.
-    keys: u64,
-    /// The number of operations in a thousand that are never answered.
-    unanswered: u64,
-}
-
-impl Case {
-    const fn new(data_type: DataType, operations: u64, clients: u64, keys: u64, unanswered: u64) -> Self {
-        Case { data_type, values: None, operations, clients, keys, unanswered }
-    }
-
-    /// Short and long ones of each type, with and without calls that got no answer.
-    fn all() -> Vec<Case> {
-        use DataType::{CasRegister, KeyValue, Register};
-        let mut cases = Vec::new();
-        for data_type in DataType::ALL {
-            cases.extend([0, 200].map(|unanswered| Case::new(data_type, 1_000, 5, 0, unanswered)));
-            cases.push(Case::new(data_type, 30_000, 10, 10, 100));
-        }
-        cases.push(Case { values: Some(5), ..Case::new(CasRegister, 1_000, 10, 0, 0) });
-        cases.push(Case { values: Some(5), ..Case::new(CasRegister, 1_000, 10, 0, 200) });
-        cases.push(Case { values: Some(5), ..Case::new(CasRegister, 1_000, 20, 0, 0) });
-        cases.push(Case { values: Some(5), ..Case::new(CasRegister, 30_000, 10, 10, 100) });
-        cases.push(Case { values: Some(5), ..Case::new(CasRegister, 100_000, 4, 0, 0) });
-        cases.extend([10, 110].map(|unanswered| Case::new(KeyValue, 30_000, 10, 10, unanswered)));
-        cases.push(Case::new(KeyValue, 3_000, 80, 10, 0));
-        cases.push(Case::new(Register, 1_000_000, 10, 0, 0));
-        cases.push(Case::new(KeyValue, 1_000_000, 10, 1_000, 50));
-        cases
-    }
-
-    fn name(&self) -> String {
-        let thousands = |number: u64| match number {
-            1_000_000.. => format!("{} million", number / 1_000_000),
-            _ => format!("{},{:03}", number / 1_000, number % 1_000),
-        };
-        let values = self.values.map_or_else(String::new, |values| format!(", {values} values"));
-        let keys = if self.keys == 0 { String::new() } else { format!(" on {} keys", self.keys) };
-        let (operations, percent) = (thousands(self.operations), self.unanswered / 10);
-        format!(
-            "{}{values}, {operations} operations{keys}, {} clients, {percent} % unanswered",
-            self.data_type, self.clients
-        )
-    }
-
-    fn history(&self) -> History {
-        let load = Workload {
-            clients: self.clients,
-            operations: self.operations,
-            unanswered: self.operations * self.unanswered / 1_000,
-            keys: self.keys,
-            seed: 1,
-            ..Workload::default()
-        };
-        match self.values {
-            None => load.linearizable(self.data_type, unique_operations(self.data_type)),
-            Some(values) => load.linearizable(self.data_type, operations(self.data_type, values)),
-        }
-    }
-}
-
-/// The same history with one late answer replaced by one that was given to the same kind of call on the same object long ago, so that
-/// it has no linearization. There is none where so many calls got no answer that they explain whatever the others are answered.
-fn spoilt(history: &History) -> Result<Option<History>> {
-    /// The number of answers that are tried before the search for a wrong one gives up.
-    const TRIES: usize = 100;
-    let operations: Vec<Operation> = history.operations().collect();
-    let answer = |operation: &Operation| operation.returned.as_ref().map(|end| end.output.clone());
-    let tells = |operation: &&Operation| !matches!(answer(operation), None | Some(Output::Null));
-    for late in (operations.len() * 9 / 10..operations.len()).take(TRIES) {
-        let victim = &operations[late];
-        let is_like = |other: &&Operation| {
-            other.op.name() == victim.op.name() && other.key == victim.key && answer(other) != answer(victim)
-        };
-        let early = operations[..operations.len() / 2].iter().rev().filter(tells).find(is_like);
-        let Some(early) = early.filter(|_| tells(&victim)) else { continue };
-        let mut spoilt = operations.clone();
-        if let (Some(end), Some(output)) = (&mut spoilt[late].returned, answer(early)) {
-            end.output = output;
-        }
-        let mut builder = HistoryBuilder::default().data_type(history.data_type());
-        spoilt.into_iter().try_for_each(|operation| builder.push(operation))?;
-        let spoilt = builder.finish()?;
-        let options = Options::default().steps(1_000_000).explain(false);
-        if !matches!(check(&spoilt, &options), Verdict::Linearizable { .. }) {
-            return Ok(Some(spoilt));
-        }
-    }
-    Ok(None)
-}
-
 fn generate(folder: &Path, histories: Option<&Path>) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("making {}", folder.display()))?;
     let mut cases = Vec::new();
     for (number, case) in Case::all().iter().enumerate() {
         let good = case.history();
-        let bad = spoilt(&good).with_context(|| case.name())?;
+        let bad = with_wrong_answer(&good).with_context(|| case.name())?;
         for (kind, history) in [Some(("good", good)), bad.map(|bad| ("bad", bad))].into_iter().flatten() {
             let file = folder.join(format!("case-{number}-{kind}.jsonl"));
             write(&history, &file)?;

@@ -1,4 +1,4 @@
-//! The rows.
+//! The two workloads.
 use std::{
     io::Result,
     net::SocketAddr,
@@ -21,16 +21,18 @@ pub fn main() -> Result<()> {
     let seed = std::env::args().nth(1).and_then(|seed| seed.parse().ok()).unwrap_or(1);
     let before = ThreadTime::now();
     let delivered = echo(seed);
-    row("echo", "delivered messages per CPU second", delivered as f64 / before.elapsed().as_secs_f64());
+    assert!(delivered > 100_000, "twenty balls fly for a minute, each for at most 10 ms");
+    row("echo", delivered as f64 / before.elapsed().as_secs_f64());
     let lasts = Duration::from_secs(600);
     let before = ThreadTime::now();
-    heartbeats(seed, lasts);
-    row("idle", "simulated seconds per CPU second", lasts.as_secs_f64() / before.elapsed().as_secs_f64());
+    let acknowledged = heartbeats(seed, lasts);
+    assert!(acknowledged > 72 * lasts.as_secs(), "four followers acknowledge 20 heartbeats a second");
+    row("idle", lasts.as_secs_f64() / before.elapsed().as_secs_f64());
     Ok(())
 }
 
-fn row(name: &str, unit: &str, value: f64) {
-    println!("{name}\t{unit}\t{value}");
+fn row(name: &str, value: f64) {
+    println!("{name}\t{value}");
 }
 
 fn address(node: u8) -> SocketAddr {
@@ -71,8 +73,8 @@ fn echo(seed: u64) -> u64 {
 }
 
 /// A leader beats every 50 ms, four followers acknowledge it and wait for the next beat with a timeout: the
-/// traffic of an idle Raft, without a Raft.
-fn heartbeats(seed: u64, lasts: Duration) {
+/// traffic of an idle Raft, without a Raft. Returns the number of acknowledgements.
+fn heartbeats(seed: u64, lasts: Duration) -> u64 {
     let runtime = runtime(seed);
     for me in 2..=NODES {
         let node = runtime.create_node().ip(address(me).ip()).build();
@@ -88,6 +90,8 @@ fn heartbeats(seed: u64, lasts: Duration) {
             Result::Ok(())
         });
     }
+    let acknowledged = Arc::new(AtomicU64::new(0));
+    let counter = acknowledged.clone();
     let node = runtime.create_node().ip(address(1).ip()).build();
     let _detached = node.spawn(async move {
         let socket = Endpoint::bind(address(1)).await?;
@@ -102,10 +106,12 @@ fn heartbeats(seed: u64, lasts: Duration) {
                 if time::timeout(MS(45), socket.recv_from(TAG, &mut reply)).await.is_err() {
                     break;
                 }
+                counter.fetch_add(1, Relaxed);
             }
         }
         #[expect(unreachable_code, reason = "it says what the block returns")]
         Result::Ok(())
     });
     runtime.block_on(async { time::sleep(lasts).await });
+    acknowledged.load(Relaxed)
 }

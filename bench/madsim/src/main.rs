@@ -1,5 +1,7 @@
-//! madsim at the work of `synod-bench-simulator`: `synod-bench-madsim SEED` prints, per row, its name, its
-//! unit and one figure, with tabs between them. It must be built with `RUSTFLAGS="--cfg madsim"`.
+//! The workloads of the criterion group `simulator` on madsim, for `scripts/bench-simulator`.
+//!
+//! `synod-bench-madsim SEED` prints each workload's name and its throughput per CPU second, separated by a tab. madsim cannot run in
+//! the criterion process: it needs `RUSTFLAGS="--cfg madsim"`, and it replaces the C library's clocks and random numbers.
 #[cfg(madsim)]
 mod bench;
 
