@@ -1,6 +1,8 @@
 //! The page around the data: one file, which loads nothing.
 use std::io::{self, Write};
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+
 /// The modules, each after those that it imports from. They become one script, because a page that was opened from a disk may not load
 /// modules beside it.
 const MODULES: [&str; 11] = [
@@ -34,7 +36,7 @@ pub(crate) fn write(out: &mut impl Write, data: &[u8], origin: Option<&str>) -> 
     }
     // Base64 has no `<`, so the run's values cannot end the element.
     out.write_all(b"<script type=\"text/plain\" id=\"data\">")?;
-    out.write_all(base64(data).as_bytes())?;
+    out.write_all(BASE64_STANDARD.encode(data).as_bytes())?;
     out.write_all(b"</script>\n<script type=\"module\">\n")?;
     out.write_all(script().as_bytes())?;
     out.write_all(after.as_bytes())
@@ -52,32 +54,15 @@ fn script() -> String {
     script
 }
 
-/// Encodes bytes as Base64. A dependency for these few lines would not be worth it.
-fn base64(bytes: &[u8]) -> String {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for three in bytes.chunks(3) {
-        let number = three.iter().fold(0_u32, |number, byte| number << 8 | u32::from(*byte));
-        let number = number << (8 * (3 - three.len()));
-        for place in 0..4 {
-            let letter = LETTERS[(number >> (18 - 6 * place) & 63) as usize];
-            text.push(if place <= three.len() { letter.into() } else { '=' });
-        }
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn bytes_become_letters() {
-        let pairs = [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy")];
-        for (bytes, letters) in pairs {
-            assert_eq!(base64(bytes.as_bytes()), letters);
-        }
-        assert_eq!(base64(&[0xfb, 0xff, 0xfe]), "+//+");
+    fn the_data_is_standard_base64_with_padding() {
+        let mut page = Vec::new();
+        write(&mut page, &[0xfb, 0xff, 0xfe, b'f'], None).expect("a vector takes all bytes");
+        assert!(String::from_utf8_lossy(&page).contains("id=\"data\">+//+Zg==</script>"));
     }
 
     #[test]

@@ -313,8 +313,6 @@ fn put(table: &mut [(u32, u32)], hash: u64, at: u32) {
 
 #[cfg(test)]
 mod tests {
-    use std::{env, process};
-
     use super::*;
     use crate::{jobs::add, merge::Merge};
 
@@ -322,9 +320,9 @@ mod tests {
     #[test]
     fn many_runs_become_one() {
         const KEYS: u64 = 5_000;
-        let name = env::temp_dir().join(format!("synod-buffer-{}.run", process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder can be made");
         let plan = Plan::new(Default::default(), (1, 2), Vec::new(), 1 << 17, PathBuf::new());
-        let mut buffer = Buffer::new(&plan, 2, Some(add), name.clone());
+        let mut buffer = Buffer::new(&plan, 2, Some(add), folder.path().join("buffer.run"));
         for number in 0..70 * KEYS {
             let key = format!("{:05}", number * 7_919 % KEYS);
             buffer.emit(key.as_bytes(), &number.to_le_bytes());
@@ -348,6 +346,5 @@ mod tests {
         let sum = |key: u64| 70 * first(key) + KEYS * (0..70).sum::<u64>();
         assert_eq!(sums.len() as u64, KEYS);
         assert!((0..KEYS).step_by(97).all(|key| sums[key as usize] == (format!("{key:05}"), sum(key))));
-        fs::remove_file(name).expect("it can be deleted");
     }
 }

@@ -101,14 +101,15 @@ pub(crate) fn each_line(
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, path::PathBuf};
+    use std::fs;
 
     use super::*;
 
     /// However a file is cut, each line comes once, in its order and from its place.
     #[test]
     fn each_line_belongs_to_one_piece() {
-        let path: PathBuf = std::env::temp_dir().join(format!("synod-lines-{}", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder can be made");
+        let path = folder.path().join("lines");
         for text in [
             "",
             "\n",
@@ -159,6 +160,5 @@ mod tests {
                 assert_eq!(lines, expected.collect::<Vec<_>>(), "{text:?} in pieces of {size}, {ends:?}");
             }
         }
-        fs::remove_file(&path).expect("it can be deleted");
     }
 }

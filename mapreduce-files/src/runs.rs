@@ -203,7 +203,8 @@ mod tests {
     /// What was written is read, section by section. If any byte is another one, or the end is missing, that is noticed.
     #[test]
     fn a_run_is_read_as_it_was_written_or_not_at_all() {
-        let path = std::env::temp_dir().join(format!("synod-runs-{}", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder can be made");
+        let path = folder.path().join("runs");
         let mut run = RunWriter::create(path.clone(), 4).expect("it can be made");
         for (partition, key, value) in [(0, "a", "1"), (0, "b", ""), (2, "", "x"), (2, "c", "yy")] {
             run.write(partition, key.as_bytes(), value.as_bytes()).expect("it can be written");
@@ -227,6 +228,5 @@ mod tests {
             fs::write(&path, &whole[..at]).expect("it can be written");
             assert!(all().is_err(), "it was cut at {at}");
         }
-        fs::remove_file(&path).expect("it can be deleted");
     }
 }

@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use synod_protocol::{ClientId, NodeId, Time, stir};
+use synod_protocol::{ClientId, NodeId, Time};
 use tokio::{
     task::spawn_blocking,
     time::{Instant, sleep},
@@ -183,19 +183,5 @@ async fn not_back(
             return complaints;
         }
         sleep(Duration::from_millis(100)).await;
-    }
-}
-
-/// Draws the choices of the nemesis and the clients.
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, bound: u64) -> u64 {
-        self.0 = stir(self.0);
-        self.0 % bound.max(1)
-    }
-
-    fn millis(&mut self, range: std::ops::Range<u64>) -> Duration {
-        Duration::from_millis(range.start + self.below(range.end - range.start))
     }
 }

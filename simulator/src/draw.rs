@@ -6,6 +6,7 @@
 //! printed seed replays after any upgrade of a dependency.
 use std::{ops::Range, time::Duration};
 
+use rand_core::{Infallible, TryRng, utils::fill_bytes_via_next_word};
 use serde::{Deserialize, Serialize};
 use synod_protocol::stir;
 
@@ -68,6 +69,20 @@ impl Key {
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// The draws of one decision: as many as it needs, numbered from 0.
+///
+/// `Draws` is a random number generator for `rand` 0.10:
+///
+/// ```
+/// use rand::RngExt;
+/// use synod_simulator::{Draws, Site};
+///
+/// let key = |draws: &mut Draws| if draws.random_ratio(1, 10) { 0 } else { draws.random_range(1..1000) };
+/// let draws = || Draws::new(7, Site::Workload, 1, 1);
+/// assert_eq!(key(&mut draws()), key(&mut draws()));
+/// ```
+///
+/// The distributions of `rand_distr` accept it too. Its bits are the same on every machine and in every release, but a new version of
+/// these crates may turn them into other values, and `rand_distr`'s floating-point results may depend on the platform.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draws {
     key: Key,
@@ -121,6 +136,23 @@ impl Draws {
     /// A number in `0.0..1.0`.
     pub fn unit(&mut self) -> f64 {
         (self.bits() >> 11) as f64 / (1u64 << 53) as f64
+    }
+}
+
+/// Each word takes one draw, whatever its width.
+impl TryRng for Draws {
+    type Error = Infallible;
+
+    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+        Ok((self.bits() >> 32) as u32)
+    }
+
+    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        Ok(self.bits())
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+        fill_bytes_via_next_word(bytes, || self.try_next_u64())
     }
 }
 
@@ -203,6 +235,19 @@ mod tests {
             [14336334106976978964, 12500532895774422020, 9826403805352444038, 7035085391515599904],
             "these four numbers may change only with a new major version"
         );
+    }
+
+    #[test]
+    fn rand_gets_the_same_bits() {
+        use rand::Rng;
+
+        let bits = |k| mix(1, Site::Loss, 2, 3, k);
+        let (mut draws, mut bytes) = (Draws::new(1, Site::Loss, 2, 3), [0; 11]);
+        assert_eq!(draws.next_u64(), bits(0));
+        assert_eq!(u64::from(draws.next_u32()), bits(1) >> 32);
+        draws.fill_bytes(&mut bytes);
+        assert_eq!(bytes, [bits(2).to_le_bytes(), bits(3).to_le_bytes()].concat()[..11]);
+        assert_eq!(draws.bits(), bits(4));
     }
 
     #[test]

@@ -10,7 +10,7 @@ pub(crate) fn suggestion(name: &str, known: &[impl AsRef<str>]) -> String {
 /// The nearest known names, as in `did you mean network.loss?`, if any is near.
 pub(crate) fn near(name: &str, known: &[impl AsRef<str>]) -> Option<String> {
     let mut ranked: Vec<(usize, &str)> =
-        known.iter().map(|known| (distance(name, known.as_ref()), known.as_ref())).collect();
+        known.iter().map(|known| (strsim::levenshtein(name, known.as_ref()), known.as_ref())).collect();
     ranked.sort_unstable();
     // People often remember only the part behind the last dot.
     let same_end = |known: &str| known.rsplit('.').next() == name.rsplit('.').next();
@@ -23,20 +23,6 @@ pub(crate) fn near(name: &str, known: &[impl AsRef<str>]) -> Option<String> {
     (!near.is_empty()).then(|| format!("did you mean {}?", near.join(" or ")))
 }
 
-/// How many letters must be added, removed or changed (Levenshtein 1966).
-fn distance(one: &str, other: &str) -> usize {
-    let mut row: Vec<usize> = (0..=other.chars().count()).collect();
-    for (line, a) in one.chars().enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], line + 1);
-        for (column, b) in other.chars().enumerate() {
-            let changed = diagonal + usize::from(a != b);
-            diagonal = row[column + 1];
-            row[column + 1] = changed.min(diagonal + 1).min(row[column] + 1);
-        }
-    }
-    row[row.len() - 1]
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -47,6 +33,5 @@ mod tests {
         assert_eq!(suggestion("network.los", &known), "did you mean network.loss?");
         assert_eq!(suggestion("torn", &known), "did you mean disk.torn?");
         assert!(suggestion("weather", &known).starts_with("there is network.loss, "));
-        assert_eq!([distance("", "abc"), distance("kitten", "sitting"), distance("x", "x")], [3, 3, 0]);
     }
 }

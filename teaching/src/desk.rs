@@ -253,7 +253,8 @@ if [ "$seed" = 0 ]; then echo null; else echo "{\"text\": \"$seed\", \"steps\": 
     fn a_secret_adds_seeds_of_its_own() {
         let checkout = Checkout::open(None).unwrap();
         let project = Project::cut(&checkout, &checkout.lab("ping").unwrap()).unwrap();
-        let folder = env::temp_dir().join(format!("synod-desk-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path().to_owned();
         let program = folder.join("ping/judge");
         fs::create_dir_all(folder.join("ping")).unwrap();
         fs::write(&program, JUDGE).unwrap();
@@ -269,7 +270,6 @@ if [ "$seed" = 0 ]; then echo null; else echo "{\"text\": \"$seed\", \"steps\": 
             };
             desk.judge(&program, &project.lab.parts[0]).unwrap().map(|story| story.text)
         });
-        fs::remove_dir_all(folder).unwrap();
         // Pinned, because a regrade with a later version must use the same seeds.
         let pinned =
             [0xaf63_dc4c_8601_ec8c_u64, 0xaf63_df4c_8601_f1a5].map(|digest| Some((digest >> 1).to_string()));

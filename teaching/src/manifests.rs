@@ -1,6 +1,7 @@
 //! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
-use std::{collections::BTreeMap, path::Path};
+use std::{collections::BTreeMap, hash::Hasher, path::Path};
 
+use fnv::FnvHasher;
 use toml::{Table, Value};
 
 use crate::{Checkout, Lab, Result, checkout::Files};
@@ -192,6 +193,7 @@ fn quoted(text: &str) -> String {
 
 /// FNV-1a. The standard library's hash may change with its version, and seeds are derived from this one.
 pub(crate) fn digest(text: &str) -> u64 {
-    text.bytes()
-        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
+    let mut hasher = FnvHasher::default();
+    hasher.write(text.as_bytes());
+    hasher.finish()
 }

@@ -1,13 +1,12 @@
 //! Where the specs stand: in a checkout, or unpacked from the program itself.
 use std::{
     collections::{BTreeMap, BTreeSet},
-    env, fs, io,
+    fs, io,
     path::{Path, PathBuf},
-    process,
-    sync::atomic::{AtomicU32, Ordering},
 };
 
 use serde::de::DeserializeOwned;
+use tempfile::TempDir;
 
 use crate::{Expected, Model, Module, TlaError, When, cfg};
 
@@ -21,7 +20,8 @@ const EXPECTED: &str = "expected.toml";
 pub struct Shelf {
     folder: PathBuf,
     expected: Expected,
-    is_temporary: bool,
+    /// Deletes the folder when it is dropped, if the folder is temporary.
+    _temporary: Option<TempDir>,
     is_unvetted: bool,
 }
 
@@ -48,7 +48,7 @@ impl Shelf {
         Ok(Shelf {
             folder: folder.to_owned(),
             expected: Expected { models },
-            is_temporary: false,
+            _temporary: None,
             is_unvetted: false,
         })
     }
@@ -58,7 +58,7 @@ impl Shelf {
         Shelf {
             folder: folder.to_owned(),
             expected: Expected { models: Vec::new() },
-            is_temporary: false,
+            _temporary: None,
             is_unvetted: false,
         }
     }
@@ -72,8 +72,7 @@ impl Shelf {
         for (name, text) in PACKED.iter().filter(|(name, _)| name.ends_with(EXPECTED)) {
             expected.models.extend(Expected::parse(Path::new(name), text)?.models);
         }
-        // The shelf comes first, so that its folder is deleted also if a file cannot be written.
-        let shelf = Shelf::temporary(expected);
+        let shelf = Shelf::temporary(expected)?;
         for (name, text) in PACKED {
             shelf.write(name, text)?;
         }
@@ -86,7 +85,7 @@ impl Shelf {
     /// The folder cannot be read, or the copy cannot be written.
     pub fn copy(&self, algorithm: &str) -> Result<Shelf, TlaError> {
         let models = self.models().iter().filter(|model| model.algorithm() == algorithm).cloned().collect();
-        let (copy, path) = (Shelf::temporary(Expected { models }), self.folder.join(algorithm));
+        let (copy, path) = (Shelf::temporary(Expected { models })?, self.folder.join(algorithm));
         for file in fs::read_dir(&path).map_err(|source| TlaError::Files { path, source })?.flatten() {
             let name = format!("{algorithm}/{}", file.file_name().to_string_lossy());
             if name.ends_with(".tla") || name.ends_with(".cfg") {
@@ -108,11 +107,10 @@ impl Shelf {
         self.is_unvetted
     }
 
-    fn temporary(expected: Expected) -> Shelf {
-        static SHELVES: AtomicU32 = AtomicU32::new(0);
-        let number = SHELVES.fetch_add(1, Ordering::Relaxed);
-        let folder = env::temp_dir().join(format!("synod-tla-{}-{number}", process::id()));
-        Shelf { folder, expected, is_temporary: true, is_unvetted: false }
+    fn temporary(expected: Expected) -> Result<Shelf, TlaError> {
+        let temporary = temporary_folder("synod-tla-")?;
+        let folder = temporary.path().to_owned();
+        Ok(Shelf { folder, expected, _temporary: Some(temporary), is_unvetted: false })
     }
 
     /// The text of a file on the shelf: `raft/Raft.tla`.
@@ -240,11 +238,7 @@ pub(crate) fn is_packed_line(file: &Path, line: usize) -> bool {
     text.lines().nth(line - 1).is_some_and(|line| packed.lines().any(|same| same == line))
 }
 
-impl Drop for Shelf {
-    fn drop(&mut self) {
-        if self.is_temporary {
-            // Nobody is there to be told, and the system empties that folder sometime.
-            let _ = fs::remove_dir_all(&self.folder);
-        }
-    }
+/// Creates a folder with a new name, which is deleted when the result is dropped.
+pub(crate) fn temporary_folder(prefix: &str) -> Result<TempDir, TlaError> {
+    TempDir::with_prefix(prefix).map_err(|source| TlaError::Files { path: std::env::temp_dir(), source })
 }

@@ -5,10 +5,11 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::Command,
-    sync::atomic::{AtomicU32, Ordering},
 };
 
-use crate::{Engine, Model, Module, Outcome, Report, Shelf, TlaError, cfg, module::folder_of};
+use crate::{
+    Engine, Model, Module, Outcome, Report, Shelf, TlaError, cfg, module::folder_of, shelf::temporary_folder,
+};
 
 mod output;
 use output::read;
@@ -64,20 +65,17 @@ fn once(
     checks_deadlock: bool,
     is_large: bool,
 ) -> Result<Result<(Report, String), String>, TlaError> {
-    // One model may be checked several times at once, with different edits.
-    static RUNS: AtomicU32 = AtomicU32::new(0);
     let (class_path, cfg, folder) = (class_path()?, module.cfg_text()?, folder_of(&module.tla));
-    let number = RUNS.fetch_add(1, Ordering::Relaxed);
-    let scratch = env::temp_dir().join(format!("synod-tlc-{}-{number}", std::process::id()));
+    let temporary = temporary_folder("synod-tlc-")?;
+    let scratch = temporary.path();
     let plain_cfg = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
-    fs::create_dir_all(&scratch)
-        .and_then(|()| fs::write(&plain_cfg, cfg::without_deadlock_setting(&cfg)))
-        .map_err(|source| TlaError::Files { path: scratch.clone(), source })?;
+    fs::write(&plain_cfg, cfg::without_deadlock_setting(&cfg))
+        .map_err(|source| TlaError::Files { path: scratch.to_owned(), source })?;
     let output = Command::new("java")
         .args(java_for(is_large))
         // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a shared folder,
         // another TLC may still be reading them.
-        .arg(temp_folder(&scratch))
+        .arg(temp_folder(scratch))
         .arg("-cp")
         .arg(class_path)
         // One worker searches strictly breadth first, so that stories are shortest.
@@ -85,14 +83,12 @@ fn once(
         // `-deadlock` means: do not look for any.
         .args((!checks_deadlock).then_some("-deadlock"))
         .arg("-metadir")
-        .arg(&scratch)
+        .arg(scratch)
         .arg("-config")
         .arg(&plain_cfg)
         .args(module.tla.file_name())
         .current_dir(folder)
         .output();
-    // What TLC leaves behind is of no use to anybody, and may not be there.
-    let _ = fs::remove_dir_all(&scratch);
     let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
     let text = String::from_utf8_lossy(&output.stdout)
         .replace(&*plain_cfg.to_string_lossy(), &module.cfg.to_string_lossy());

@@ -1,6 +1,7 @@
 //! Where the film of a lecture opens, and what its legend names.
 use std::fs;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 
@@ -8,17 +9,13 @@ use crate::{folder, synod};
 
 /// The data of the page, as `film/src/document.rs` describes it.
 fn film(test: &str, name: &str) -> Value {
-    const BASE64: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let here = folder(&format!("{test}-{name}"));
     synod(&here, &format!("run {name} --lecture --files none --html film.html"));
     let page = fs::read_to_string(here.join("film.html")).expect("it was written");
     let (_, data) = page.split_once("id=\"data\">").expect("it has data");
-    let digits: Vec<_> =
-        data.bytes().map_while(|letter| BASE64.iter().position(|it| *it == letter)).collect();
-    let bytes = digits.chunks(4).flat_map(|four| {
-        (1..four.len()).map(move |at| (four[at - 1] << (2 * at) | four[at] >> (6 - 2 * at)) as u8)
-    });
-    serde_json::from_reader(GzDecoder::new(&bytes.collect::<Vec<_>>()[..])).expect("it is packed JSON")
+    let (data, _) = data.split_once('<').expect("the element ends");
+    let bytes = BASE64_STANDARD.decode(data).expect("it is Base64");
+    serde_json::from_reader(GzDecoder::new(&bytes[..])).expect("it is packed JSON")
 }
 
 /// Why the film opens where it does, and the cells that each node has there.

@@ -262,23 +262,9 @@ fn text(path: &Path) -> String {
 
 /// Finds the name that is most like a misspelt word, if one is like it at all.
 pub(crate) fn nearest<'a>(word: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let near = names.into_iter().map(|name| (distance(word, name), name));
+    let near = names.into_iter().map(|name| (strsim::levenshtein(word, name), name));
     let (distance, name) = near.min()?;
     (distance <= 1 + word.len() / 4).then_some(name)
-}
-
-/// How many letters have to be added, taken away or changed.
-fn distance(one: &str, other: &str) -> usize {
-    let mut row: Vec<usize> = (0..=other.chars().count()).collect();
-    for (letter, place) in one.chars().zip(1..) {
-        let mut diagonal = std::mem::replace(&mut row[0], place);
-        for (same, column) in other.chars().zip(1..) {
-            let changed = diagonal + usize::from(letter != same);
-            diagonal = row[column];
-            row[column] = changed.min(diagonal + 1).min(row[column - 1] + 1);
-        }
-    }
-    row[row.len() - 1]
 }
 
 #[cfg(test)]
@@ -293,6 +279,5 @@ mod tests {
         {
             assert_eq!(nearest(word, parts), meant, "{word}");
         }
-        assert_eq!(distance("kitten", "sitting"), 3);
     }
 }

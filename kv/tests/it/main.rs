@@ -2,22 +2,17 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_kv::{Command, Output, Skew, Store, Value, Values, Workload, operation};
 use synod_linearizability::{History, Options, Verdict, check};
 use synod_protocol::{ClientId, StateMachine, Time};
 
 mod names;
 
-/// A stream of bits for tests (SplitMix64).
+/// A stream of bits for tests.
 fn bits(seed: u64) -> impl FnMut() -> u64 {
-    let mut state = seed;
-    move || {
-        state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut word = state;
-        word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        word ^ (word >> 31)
-    }
+    let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
+    move || rng.random()
 }
 
 fn commands(seed: u64, workload: &Workload, count: u64) -> Vec<Command> {

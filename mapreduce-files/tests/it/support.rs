@@ -2,37 +2,27 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process,
-    sync::atomic::{AtomicU32, Ordering},
 };
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_mapreduce_files::{Error, Options, Program, Report, run};
+use tempfile::TempDir;
 
 /// A folder that is deleted in the end.
-pub(crate) struct Folder(PathBuf);
+pub(crate) struct Folder(TempDir);
 
 impl Folder {
     pub(crate) fn new() -> Folder {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("synod-mapreduce-{}-{number}", process::id()));
-        fs::create_dir_all(&path).expect("it can be made");
-        Folder(path)
+        Folder(TempDir::with_prefix("synod-mapreduce-").expect("it can be made"))
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.0.join(name)
+        self.0.path().join(name)
     }
 
     pub(crate) fn write(&self, name: &str, text: impl AsRef<[u8]>) -> PathBuf {
         fs::write(self.path(name), text).expect("it can be written");
         self.path(name)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -61,12 +51,11 @@ pub(crate) fn parts(out: &Path) -> Vec<Vec<u8>> {
 /// Some text, in which few words are frequent: always the same.
 pub(crate) fn text(bytes: usize) -> Vec<u8> {
     let mut text = Vec::with_capacity(bytes + 100);
-    let mut state = 1u64;
+    let mut rng = Xoshiro256PlusPlus::seed_from_u64(1);
     while text.len() < bytes {
-        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let draw = state >> 33;
+        let draw: u32 = rng.random();
         // Up to 1, 10, 100, … in turn.
-        let word = (draw / 8) % 10u64.pow(1 + (draw % 5) as u32);
+        let word = (draw / 8) % 10u32.pow(1 + draw % 5);
         text.extend_from_slice(format!("w{word}").as_bytes());
         text.push(if draw.is_multiple_of(11) { b'\n' } else { b' ' });
     }

@@ -1,9 +1,10 @@
 //! A disk writes a short record for the snapshot of a large state, and computes the snapshot again at boot.
 use std::sync::Arc;
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_kv::{Command, Store, Value as Stored};
 use synod_paxos::multi::{Accept, Acceptor, Config, MultiPaxos, Record, Slot, Timer, Value};
-use synod_protocol::{ClientId, Durable, Effect, Effects, Input, Node, Shared, StateMachine, Time, stir};
+use synod_protocol::{ClientId, Durable, Effect, Effects, Input, Node, Shared, StateMachine, Time};
 
 use crate::servers::{Replicas, Request, Wire, b, executed, led_with, members, n, settle};
 
@@ -16,12 +17,11 @@ fn large_put(key: u64) -> Request {
     Command::Put { key, value: Stored::Text("x".repeat(VALUE_BYTES)) }.into()
 }
 
-struct Dice(u64);
+struct Dice(Xoshiro256PlusPlus);
 
 impl Dice {
     fn below(&mut self, end: usize) -> usize {
-        self.0 = stir(self.0.wrapping_add(1));
-        (self.0 % end as u64) as usize
+        self.0.random_range(0..end)
     }
 
     /// Each of these settings may differ from one boot to the next.
@@ -148,7 +148,7 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
     let puts: Vec<_> = (0..12).map(|key| Shared::new(large_put(key))).collect();
     let mut counts = Counts::default();
     for seed in 0..12 {
-        let (mut dice, mut log, mut round) = (Dice(seed), Vec::new(), 1);
+        let (mut dice, mut log, mut round) = (Dice(Xoshiro256PlusPlus::seed_from_u64(seed)), Vec::new(), 1);
         let mut follower = Follower::new(&Config { snapshot_every: 60, ..dice.config() }, counts);
         for _ in 0..150 {
             for _ in 0..=dice.below(5) {

@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_protocol::{contract::Checker, *};
 
 use crate::{
@@ -26,7 +27,7 @@ pub(crate) struct Harness<O> {
     wrong: Option<Wrong>,
     observer: O,
     config: Config,
-    draws: u64,
+    rng: Xoshiro256PlusPlus,
     at: Time,
     number: u64,
     newest_packet: u64,
@@ -92,7 +93,7 @@ impl<O: Observer<Toy>> Harness<O> {
             wrong,
             observer,
             config,
-            draws: seed,
+            rng: Xoshiro256PlusPlus::seed_from_u64(seed),
             at: Time::ZERO,
             number: 0,
             newest_packet: 0,
@@ -146,13 +147,8 @@ impl<O: Observer<Toy>> Harness<O> {
         self.is(wrong) && self.draw(times) == 0
     }
 
-    /// SplitMix64 (Steele, Lea & Flood 2014), below a bound.
     fn draw(&mut self, below: u64) -> u64 {
-        self.draws = self.draws.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.draws;
-        z = (z ^ z >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ z >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ z >> 31) % below
+        self.rng.random_range(0..below)
     }
 }
 

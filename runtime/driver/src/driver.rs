@@ -7,9 +7,10 @@ use std::{
     time::Duration,
 };
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_protocol::{
     Answer, Caller, Durable, Effect, Effects, Event, Input, Loss, Message, Node, NodeId, PacketId, Place,
-    Step, Time, What, stir,
+    Step, Time, What,
 };
 use synod_runtime_log::{Replay, codec, frame};
 
@@ -80,7 +81,7 @@ impl<N: Node> Unbooted for Replaying<N> {
             outputs: VecDeque::new(),
             to_itself: VecDeque::new(),
             timers: BTreeMap::new(),
-            seed,
+            rng: Xoshiro256PlusPlus::seed_from_u64(seed),
             sequence: 0,
             steps: Steps { next: 0, now: Time::ZERO, recorder, tracer },
         };
@@ -117,7 +118,7 @@ struct Driver<N: Node> {
     outputs: VecDeque<(u64, Output<N>)>,
     to_itself: VecDeque<(PacketId, Option<Context>, N::Message)>,
     timers: BTreeMap<N::Timer, Time>,
-    seed: u64,
+    rng: Xoshiro256PlusPlus,
     /// How many packets were made in this life.
     sequence: u64,
     steps: Steps<N>,
@@ -202,7 +203,7 @@ impl<N: Node> Driver<N> {
                     self.written += 1;
                 }
                 Effect::SetTimer(timer, after) => {
-                    let due = self.steps.now.after(drawn(&mut self.seed, &after));
+                    let due = self.steps.now.after(drawn(&mut self.rng, &after));
                     self.timers.insert(timer, due);
                 }
                 Effect::CancelTimer(timer) => {
@@ -423,9 +424,7 @@ impl<N: Node> Machine for Driver<N> {
     }
 }
 
-/// Draws a time of the range.
-fn drawn(seed: &mut u64, range: &Range<Duration>) -> Duration {
-    *seed = stir(*seed);
-    let width = u64::try_from(range.end.saturating_sub(range.start).as_nanos()).unwrap_or(u64::MAX);
-    range.start.saturating_add(Duration::from_nanos(*seed % width.max(1)))
+/// Draws a time of the range. An empty range gives its start.
+fn drawn(rng: &mut Xoshiro256PlusPlus, range: &Range<Duration>) -> Duration {
+    if range.is_empty() { range.start } else { rng.random_range(range.clone()) }
 }

@@ -1,5 +1,5 @@
 //! The layout of records, and of the mark that says how many are durable.
-use crate::crc::crc32c;
+use crc32c::crc32c;
 
 /// Length of the payload (4 bytes), checksum of all else (4), number of the record (8), payload.
 pub(crate) const HEADER: usize = 16;
@@ -72,5 +72,19 @@ impl Mark {
         let (mark, sum) = bytes.get(..Mark::LENGTH)?.split_at(16);
         let records = u64::from_le_bytes(mark.strip_prefix(MAGIC)?.try_into().ok()?);
         (sum == crc32c(mark).to_le_bytes()).then_some(Mark { records })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Data folders hold these checksums, so they must never change.
+    #[test]
+    fn checksums_are_crc_32c() {
+        let mut frame = Vec::new();
+        append(&mut frame, 7, |payload| payload.extend(b"123456789"));
+        assert_eq!(word(&frame, 4), 0x7b3a_b83c);
+        assert_eq!(word(&Mark { records: 7 }.to_bytes(), 16), 0x41a1_677b);
     }
 }

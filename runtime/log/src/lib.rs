@@ -3,7 +3,6 @@
 //! [`segment`] has the layout of one file and its recovery, over the trait [`File`]. [`Log`] keeps such files in a [`Folder`], beside
 //! a snapshot and the node's [`Identity`]. The crate's README has the format.
 pub mod codec;
-mod crc;
 pub mod frame;
 pub mod segment;
 

@@ -7,13 +7,14 @@ use std::{
     time::Duration,
 };
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_protocol::{ClientId, Time};
 use tokio::{
     task::{JoinHandle, JoinSet},
     time::{Instant, MissedTickBehavior, interval, sleep},
 };
 
-use super::{Call, Dice, Plan, Witness};
+use super::{Call, Plan, Witness};
 use crate::{CallError, Operation, Outcome, client::Connections, proto::Session};
 
 /// A client gives a call up after this time, and a new client takes its place.
@@ -118,7 +119,7 @@ async fn call(
 ) -> (Vec<Call>, bool) {
     let (seed, _, ends_session) = workload;
     let (mut calls, mut session, mut ticks) = (Vec::new(), shared.new_session(), paced(pace));
-    let mut dice = Dice(seed ^ u64::from(session.client) << 32);
+    let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed ^ u64::from(session.client) << 32);
     loop {
         ticks.tick().await;
         let deadline = shared.deadline.get();
@@ -126,7 +127,7 @@ async fn call(
             return (calls, false);
         }
         session.number += 1;
-        let call = one_call(&shared, &mut connections, session, workload, &mut dice).await;
+        let call = one_call(&shared, &mut connections, session, workload, &mut rng).await;
         let goes_on = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
         calls.push(call);
         shared.answered.fetch_add(goes_on.into(), Relaxed);
@@ -143,19 +144,19 @@ async fn one_call(
     connections: &mut Connections,
     session: Session,
     (seed, request, _): Workload,
-    dice: &mut Dice,
+    rng: &mut Xoshiro256PlusPlus,
 ) -> Call {
     let (client, number) = (ClientId(session.client), session.number);
     let (request, called) = (request(seed, client, number), shared.now());
     let (operation, deadline) = (Operation::Call(request.clone()), Instant::now() + PATIENCE);
     // Clients that all stay with the leader would never ask a node that answers although it must not.
-    if number == 1 || dice.below(3) == 0 {
-        connections.turn_to(dice.below(1 << 16) as usize);
+    if number == 1 || rng.random_ratio(1, 3) {
+        connections.turn_to(rng.random_range(0..1 << 16));
     }
     // TCP seldom loses an answer, so now and then the client ignores one, lets others write, and asks again.
-    if dice.below(40) == 0 {
+    if rng.random_ratio(1, 40) {
         let _ = connections.call(session, &operation, deadline).await;
-        sleep(dice.millis(0..30)).await;
+        sleep(Duration::from_millis(rng.random_range(0..30))).await;
     }
     let returned = match connections.call(session, &operation, deadline).await {
         Ok(Outcome::Json(response)) => Some((shared.now(), response)),
@@ -179,10 +180,9 @@ async fn visit(
         if before == answered && waiting.len() < VISITORS.1 {
             let (shared, mut connections) = (shared.clone(), connections.clone());
             let session = Session { number: 1, ..shared.new_session() };
-            let mut dice = Dice(workload.0 ^ u64::from(session.client) << 32);
-            waiting.spawn(
-                async move { one_call(&shared, &mut connections, session, workload, &mut dice).await },
-            );
+            let mut rng = Xoshiro256PlusPlus::seed_from_u64(workload.0 ^ u64::from(session.client) << 32);
+            waiting
+                .spawn(async move { one_call(&shared, &mut connections, session, workload, &mut rng).await });
         }
     }
     calls.extend(waiting.join_all().await);

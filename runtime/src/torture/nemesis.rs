@@ -5,11 +5,12 @@ use std::{
     time::Duration,
 };
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus, seq::SliceRandom};
 use synod_protocol::NodeId;
 use synod_runtime_driver::record_fault;
 use tokio::{sync::watch, time::Instant};
 
-use super::{Dice, Plan, Report, mistakes::Operator, proxy::State, wait_until};
+use super::{Plan, Report, mistakes::Operator, proxy::State, wait_until};
 use crate::{Error, Launch, Local, client::Connections};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,7 +84,7 @@ pub(super) struct Nemesis<'a> {
     local: Local,
     links: Links,
     connections: &'a Connections,
-    dice: Dice,
+    rng: Xoshiro256PlusPlus,
     /// The faults that have not struck in this round. Each strikes once before any does again.
     deck: Vec<Fault>,
     /// The boots that cut off a torn record, by node and number.
@@ -102,8 +103,8 @@ impl<'a> Nemesis<'a> {
         links: Links,
         connections: &'a Connections,
     ) -> Self {
-        let dice = Dice(plan.seed);
-        Nemesis { plan, launch, local, links, connections, dice, deck: Vec::new(), torn: BTreeSet::new() }
+        let rng = Xoshiro256PlusPlus::seed_from_u64(plan.seed);
+        Nemesis { plan, launch, local, links, connections, rng, deck: Vec::new(), torn: BTreeSet::new() }
     }
 
     /// Strikes with one or two faults at a time, and leaves the cluster healed and all nodes started.
@@ -117,13 +118,13 @@ impl<'a> Nemesis<'a> {
         let is_over = || Instant::now() >= ends || plan.interrupted.load(Relaxed);
         let wait = |time| wait_until(ends.min(Instant::now() + time), &plan.interrupted);
         loop {
-            wait(self.dice.millis(700..2_000)).await;
+            wait(Duration::from_millis(self.rng.random_range(700..2_000))).await;
             let leader = self.look(report).await;
             if is_over() || !report.missing.is_empty() {
                 break;
             }
             let (mut resets, mut has_struck) = (Vec::new(), false);
-            for _ in 0..1 + u64::from(self.dice.below(3) == 0) {
+            for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
                 let Some(fault) = self.draw() else { break };
                 if Fault::ALL_MISTAKES.contains(&fault) {
                     match has_struck {
@@ -139,7 +140,7 @@ impl<'a> Nemesis<'a> {
                 resets.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
                 has_struck = true;
             }
-            for _ in 0..3 + self.dice.below(20) {
+            for _ in 0..self.rng.random_range(3..23_u32) {
                 self.switch(
                     |from, to| resets.contains(&from) || resets.contains(&to),
                     |state| state.resets += 1,
@@ -167,8 +168,8 @@ impl<'a> Nemesis<'a> {
         tell: &mut dyn FnMut(&str),
     ) -> Result<(), Error> {
         let (config, connections) = (&self.plan.config, self.connections);
-        let any = NodeId(1 + self.dice.below(config.nodes.len() as u64) as u32);
-        let id = leader.filter(|_| self.dice.below(3) > 0).unwrap_or(any);
+        let any = NodeId(self.rng.random_range(1..=config.nodes.len() as u32));
+        let id = leader.filter(|_| self.rng.random_ratio(2, 3)).unwrap_or(any);
         let mut operator =
             Operator { config, launch: &self.launch, local: &mut self.local, connections, report, id };
         if let Some(what) = operator.err(fault).await? {
@@ -204,23 +205,23 @@ impl<'a> Nemesis<'a> {
             // Crashes test the most code, so they strike twice as often.
             self.deck.extend(self.plan.faults.iter().filter(|fault| **fault == Fault::Crash));
         }
-        let place = self.dice.below(self.deck.len() as u64) as usize;
-        (!self.deck.is_empty()).then(|| self.deck.swap_remove(place))
+        let place = (!self.deck.is_empty()).then(|| self.rng.random_range(0..self.deck.len()))?;
+        Some(self.deck.swap_remove(place))
     }
 
     /// Picks a minority as a rule, and the leader with it two times out of three. Some crashes take any number of nodes.
     fn victims(&mut self, fault: Fault, leader: Option<NodeId>) -> Vec<NodeId> {
         let mut nodes = self.all();
-        (1..nodes.len()).for_each(|place| nodes.swap(place, self.dice.below(place as u64 + 1) as usize));
-        if self.dice.below(3) > 0 {
+        nodes.shuffle(&mut self.rng);
+        if self.rng.random_ratio(2, 3) {
             nodes.sort_by_key(|node| Some(*node) != leader);
         }
-        let most = if fault == Fault::Crash && self.dice.below(4) == 0 {
+        let most = if fault == Fault::Crash && self.rng.random_ratio(1, 4) {
             nodes.len()
         } else {
             (nodes.len() - 1) / 2
         };
-        nodes.truncate(1 + self.dice.below(most as u64) as usize);
+        nodes.truncate(self.rng.random_range(1..=most.max(1)));
         nodes.sort();
         nodes
     }
@@ -245,7 +246,7 @@ impl<'a> Nemesis<'a> {
                 format!("cut {hit} | {rest}")
             }
             Fault::OneWay => {
-                let is_deaf = self.dice.below(2) == 0;
+                let is_deaf = self.rng.random_ratio(1, 2);
                 self.switch(
                     |from, to| crosses(from, to) && victims.contains(&to) == is_deaf,
                     |state| state.is_cut = true,
@@ -257,7 +258,7 @@ impl<'a> Nemesis<'a> {
                 }
             }
             Fault::Delay => {
-                let delay = self.dice.millis(20..400);
+                let delay = Duration::from_millis(self.rng.random_range(20..400));
                 self.switch(crosses, |state| state.delay = delay);
                 format!("messages to and from {hit} are {} ms late", delay.as_millis())
             }

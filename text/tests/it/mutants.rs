@@ -6,6 +6,7 @@ use proptest::{
     strategy::{Strategy, ValueTree},
     test_runner::{Config, RngSeed, TestRunner},
 };
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_text::{DecodeError, ProcessId, Text, decode, encode};
 
 use crate::model::{Trial, all, steps};
@@ -13,15 +14,12 @@ use crate::model::{Trial, all, steps};
 /// Kind, format and checksum.
 const HEAD: usize = 6;
 
-/// Numbers that are the same in each run (SplitMix64).
-struct Random(u64);
+/// Numbers that are the same in each run.
+struct Random(Xoshiro256PlusPlus);
 
 impl Random {
     fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((mixed ^ mixed >> 31) % bound as u64) as usize
+        self.0.random_range(0..bound)
     }
 
     /// Alters a few bytes, takes some out, or repeats some.
@@ -87,7 +85,7 @@ fn bytes_that_were_cut_short_or_altered_are_an_error() {
 
 #[test]
 fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
-    let mut random = Random(1);
+    let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(1));
     let (mut loaded, mut refused) = (0, 0);
     for text in samples(20) {
         let saved = text.save();
@@ -120,7 +118,7 @@ fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
 
 #[test]
 fn altered_operations_with_a_right_checksum_are_refused_or_carried_out() {
-    let mut random = Random(2);
+    let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(2));
     let (mut applied, mut refused) = (0, 0);
     for text in samples(20) {
         let message = encode(&all(&text));

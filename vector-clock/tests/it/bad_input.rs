@@ -1,4 +1,5 @@
 //! Counters at their maximum, clocks of the far future, copied ids, and bytes that nobody wrote: errors, and the clock is as before.
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_vector_clock::{
     ClockError, DecodeError, Dense, Encoded, HybridClock, IntervalTreeClock, LamportClock, LamportStamp,
     MatrixClock, ProcessId, Sparse, Timestamp, VectorClock, VersionVector,
@@ -162,15 +163,13 @@ fn bytes_that_nobody_wrote_are_no_clock() {
 fn few_alterations_pass_for_another_clock() {
     let clock = VectorClock::<Sparse>::of((1..=3).map(|process| (ProcessId(process), 1000 * process)));
     let bytes = clock.expect("sparse").to_bytes();
-    let (mut random, mut missed) = (42_u64, 0);
+    let (mut rng, mut missed) = (Xoshiro256PlusPlus::seed_from_u64(42), 0);
     const ALTERED: u32 = 300_000;
     for _ in 0..ALTERED {
         let mut altered = bytes.clone();
         for _ in 0..3 {
-            // Knuth's MMIX generator: the same numbers in each run.
-            random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-            let at = (random >> 40) as usize % altered.len();
-            altered[at] = (random >> 20) as u8;
+            let at = rng.random_range(0..altered.len());
+            altered[at] = rng.random();
         }
         missed += u32::from(altered != bytes && VectorClock::<Sparse>::from_bytes(&altered).is_ok());
     }

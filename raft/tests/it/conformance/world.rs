@@ -1,8 +1,9 @@
 //! A cluster in the hand with a clock, disks that take time, and a seeded network. Times are in milliseconds.
 use std::{collections::BTreeMap, mem, ops::Range};
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_kv::Command;
-use synod_protocol::{Caller, Effect, Event, Message, Time, by_hand, stir};
+use synod_protocol::{Caller, Effect, Event, Message, Time, by_hand};
 use synod_raft::{Settings, Timer};
 
 use super::clients::Client;
@@ -35,12 +36,16 @@ pub(super) enum Due {
 /// When something is due, and its place among all that was planned.
 pub(super) type Ticket = (u64, u64);
 
-pub(super) struct Dice(pub(super) u64);
+pub(super) struct Dice(Xoshiro256PlusPlus);
 
 impl Dice {
+    pub(super) fn new(seed: u64) -> Dice {
+        Dice(Xoshiro256PlusPlus::seed_from_u64(seed))
+    }
+
+    /// Returns 0 if the bound is 0.
     pub(super) fn below(&mut self, bound: u64) -> u64 {
-        self.0 = stir(self.0);
-        self.0 % bound.max(1)
+        self.0.random_range(0..bound.max(1))
     }
 
     pub(super) fn percent(&mut self, chance: u64) -> bool {
@@ -94,7 +99,7 @@ pub(super) fn play(servers: u32, change: fn(&mut Settings), script: &dyn Fn(&mut
             network: Network::Reliable,
             sync_ms: 1..3,
             sides: (1..=servers).map(|id| (id, 0)).collect(),
-            dice: Dice(seed),
+            dice: Dice::new(seed),
             now: 0,
             traffic: Traffic::default(),
             noted: BTreeMap::new(),

@@ -8,6 +8,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard},
 };
 
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_runtime_log::{File, Folder, segment::SECTOR};
 
 #[derive(Clone, Default)]
@@ -41,12 +42,10 @@ impl Disk {
         Ok(state)
     }
 
-    /// Decides by the bits of `seed` for each sector, length and name whether its unsynced change survives.
-    pub(crate) fn lose_power(&self, mut seed: u64) {
-        let mut keeps = move || {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-            seed >> 63 == 1
-        };
+    /// Draws for each sector, length and name whether its unsynced change survives.
+    pub(crate) fn lose_power(&self, seed: u64) {
+        let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
+        let mut keeps = move || rng.random::<bool>();
         let state = &mut *self.state();
         for Content { bytes, synced } in &mut state.files {
             if keeps() {
