@@ -1,4 +1,7 @@
 //! The log of a node for its operator, by way of `tracing`. It never has a request, a message or a key.
+//!
+//! Spans have the level `debug`: `recovery`, `sync` and `snapshot` for the disk, and `accept`, `inbound`, `outbound` and `connect` for
+//! connections.
 use std::{
     collections::HashMap,
     sync::{LazyLock, Mutex},
@@ -6,14 +9,19 @@ use std::{
 };
 
 use tracing::level_filters::LevelFilter;
-use tracing_subscriber::{filter::Targets, layer::SubscriberExt, util::SubscriberInitExt};
+use tracing_subscriber::{
+    filter::Targets, fmt::format::FmtSpan, layer::SubscriberExt, util::SubscriberInitExt,
+};
 
-/// Prints this crate's events from `info` on to stderr, or those that `RUST_LOG` names.
+/// Prints this crate's events from `info` on to stderr, or those that `RUST_LOG` names. An enabled span prints its duration when it closes.
 pub fn log_to_stderr() {
     let usual = || Targets::new().with_target(env!("CARGO_CRATE_NAME"), LevelFilter::INFO);
     let targets = std::env::var("RUST_LOG").ok().and_then(|text| text.parse().ok()).unwrap_or_else(usual);
     // A node whose log cannot be written goes on without.
-    let lines = tracing_subscriber::fmt::layer().with_target(false).log_internal_errors(false);
+    let lines = tracing_subscriber::fmt::layer()
+        .with_target(false)
+        .with_span_events(FmtSpan::CLOSE)
+        .log_internal_errors(false);
     // A program that has a subscriber of its own keeps it.
     let _ = tracing_subscriber::registry().with(lines.with_writer(std::io::stderr)).with(targets).try_init();
 }

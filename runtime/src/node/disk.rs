@@ -10,6 +10,7 @@ use std::{
 use synod_runtime_driver::EncodeParts;
 use synod_runtime_log::{Log, LogError};
 use tokio::sync::{mpsc::UnboundedSender, oneshot};
+use tracing::{debug_span, field::Empty};
 
 use super::{event_loop::Control, known::IDENTITY};
 use crate::{Error, metrics::Histogram, proto::SnapshotResponse, warn};
@@ -199,6 +200,7 @@ fn work(
                     records = up_to;
                 }
                 let (began, bytes) = (Instant::now(), frames.len() as u64);
+                let _span = debug_span!("sync", records, bytes).entered();
                 let synced = |()| {
                     drop(control.send(Control::Disk(Report::Synced {
                         records,
@@ -212,8 +214,10 @@ fn work(
                 let control = control.clone();
                 thread::spawn(move || {
                     let (records, began) = (snapshot.records(), Instant::now());
+                    let span = debug_span!("snapshot", records, bytes = Empty).entered();
                     let written = snapshot.write_in_parts(&mut *encode()).map_err(|error| error.to_string());
                     let written = written.map(|bytes| {
+                        span.record("bytes", bytes);
                         let seconds = began.elapsed().as_secs_f64();
                         tracing::info!(
                             "a snapshot of {records} records is written: {bytes} bytes in {seconds:.3} s"

@@ -7,6 +7,7 @@ use synod_runtime_driver::{Context, Parcel};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
+use tracing::{Instrument, debug_span};
 
 use super::{Facts, known::Known, life, listener::Remote, outbound::Link};
 use crate::{
@@ -122,11 +123,12 @@ impl Peer for Service {
         if let Some(remote) = request.extensions().get::<Remote>() {
             remote.place.seat_peer();
         }
+        let span = debug_span!("inbound", peer = %NodeId(hello.from), address = remote);
         let (end, ending) = mpsc::channel(1);
         let (stream, to_node) = (Arc::new(Stream { hello, end }), self.to_node.clone());
         tokio::spawn(async move {
             tokio::select! {
-                Err(why) = read(request.into_inner(), &stream, &to_node) => stream.refuse(why),
+                Err(why) = read(request.into_inner(), &stream, &to_node).instrument(span) => stream.refuse(why),
                 () = stream.end.closed() => {}
             }
         });

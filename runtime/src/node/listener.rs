@@ -22,6 +22,7 @@ use tonic::{
     transport::{Server, server::Connected},
 };
 use tonic_health::pb::health_server::HealthServer;
+use tracing::{Instrument, debug_span};
 
 use super::{
     event_loop::Control,
@@ -151,8 +152,10 @@ async fn accept(
         };
         let ((place, mut closed), tls, connections) = (places.admit(), tls(), connections.clone());
         tokio::spawn(async move {
+            let handshake =
+                greet(socket, from.ip(), tls, place).instrument(debug_span!("accept", address = %from));
             let greeted = tokio::select! {
-                greeted = timeout(5 * PING_TIMEOUT, greet(socket, from.ip(), tls, place)) => greeted,
+                greeted = timeout(5 * PING_TIMEOUT, handshake) => greeted,
                 _ = &mut closed => return,
             };
             match greeted {

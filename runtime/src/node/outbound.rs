@@ -2,7 +2,6 @@
 //!
 //! A message that cannot leave now is dropped, as the contract allows: the algorithm sends again what matters.
 use std::{
-    hash::{BuildHasher, RandomState},
     pin::Pin,
     sync::{
         Arc, Mutex, MutexGuard,
@@ -13,6 +12,7 @@ use std::{
 };
 
 use prost::Message;
+use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_protocol::{Loss, NodeId};
 use synod_runtime_driver::Parcel;
 use tokio::{
@@ -25,6 +25,7 @@ use tonic::{
     metadata::MetadataValue,
     transport::{Channel, Endpoint},
 };
+use tracing::{Instrument, debug_span};
 
 use super::{
     event_loop::Control,
@@ -261,12 +262,14 @@ async fn keep_open(
     control: mpsc::UnboundedSender<Control>,
 ) {
     let (peer, mut pause) = (NodeId(greeting.hello.to), BACK_OFF.0);
+    let mut rng = Xoshiro256PlusPlus::seed_from_u64(u64::from(greeting.hello.from) << 32 | u64::from(peer.0));
     for attempt in 0_u64.. {
         let began = Instant::now();
         endpoint = latest_endpoint(&latest, &greeting).unwrap_or(endpoint);
         let address = address(&endpoint);
+        let span = debug_span!("outbound", %peer, address, attempt);
         let status = tokio::select! {
-            status = deliver(&link, &endpoint, &greeting) => Some(status),
+            status = deliver(&link, &endpoint, &greeting).instrument(span) => Some(status),
             () = moved(latest.clone(), &endpoint, &greeting) => None,
         };
         link.go_down();
@@ -281,7 +284,7 @@ async fn keep_open(
         }
         pause = if began.elapsed() > BACK_OFF.1 { BACK_OFF.0 } else { BACK_OFF.1.min(pause * 2) };
         // Jitter keeps the peers of a node that is back from calling in step.
-        let jittered = pause.mul_f64(0.5 + (RandomState::new().hash_one(attempt) % 512) as f64 / 1_024.0);
+        let jittered = pause.mul_f64(rng.random_range(0.5..1.0));
         let _ = timeout(jittered, link.wake.notified()).await;
     }
 }
@@ -323,11 +326,12 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
         let request = greeting.request(Envelopes(link.clone(), link.stream.load(Relaxed)));
         PeerClient::new(channel.clone()).deliver(request).await.map(|answers| (answers.into_inner(), channel))
     };
-    let (mut answers, channel) = match timeout(2 * PING_TIMEOUT, open).await {
-        Ok(Ok(opened)) => opened,
-        Ok(Err(status)) => return status,
-        Err(_) => return Status::unavailable("it does not answer"),
-    };
+    let (mut answers, channel) =
+        match timeout(2 * PING_TIMEOUT, open.instrument(debug_span!("connect"))).await {
+            Ok(Ok(opened)) => opened,
+            Ok(Err(status)) => return status,
+            Err(_) => return Status::unavailable("it does not answer"),
+        };
     link.is_up.store(true, Relaxed);
     tracing::info!("n{} is reached", greeting.hello.to);
     let end = tokio::select! {

@@ -4,6 +4,7 @@ use std::{fs, io, ops::Range, path::Path, sync::Arc, time::Duration};
 use synod_protocol::NodeId;
 use synod_runtime_log::{Folder, Identity, Log, LogError, Opened, Owner, Replay};
 use tonic::{Code, Status};
+use tracing::{debug_span, field::Empty};
 
 use super::{
     NodeOptions,
@@ -172,8 +173,10 @@ impl Start<'_> {
         let NodeOptions { config, id, algorithm, node_config, .. } = self.options;
         let owner =
             Owner { cluster: config.name.clone(), algorithm: algorithm.clone(), node: id.0, replaced_disk };
-        let opened = Log::open(self.folder.clone(), &owner, self.segment_bytes, replay)?;
+        let span = debug_span!("recovery", node = %id, records = Empty);
+        let opened = span.in_scope(|| Log::open(self.folder.clone(), &owner, self.segment_bytes, replay))?;
         let (&Identity { disk, folder, boots, .. }, records) = (&opened.identity, opened.log.records());
+        span.record("records", records);
         let mut meta = Meta::read(self.data, &opened.identity)?;
         for name in ["rejoins", "chain.rejoins"] {
             // The release that wrote no stamps had `rejoins` only where the config said so.

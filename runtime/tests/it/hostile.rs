@@ -24,11 +24,11 @@ use crate::{
     served::{channel, config, goes_on, serve, started},
 };
 
-fn block_on<T>(future: impl Future<Output = T>) -> T {
+pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(future)
 }
 
-fn hello() -> Hello {
+pub(crate) fn hello() -> Hello {
     Hello { cluster: "test".into(), algorithm: "adder".into(), from: 2, to: 1, disk: 0, folder: 5, boots: 2 }
 }
 
@@ -43,7 +43,7 @@ fn garbage() -> Envelope {
 }
 
 /// Sends these and then garbage, and returns the error with which the node ends the stream.
-async fn deliver(channel: Channel, hello: Hello, envelopes: Vec<Envelope>) -> Status {
+pub(crate) async fn deliver(channel: Channel, hello: Hello, envelopes: Vec<Envelope>) -> Status {
     let mut request = Request::new(
         tokio_stream::iter(envelopes).chain(tokio_stream::once(garbage())).chain(tokio_stream::pending()),
     );

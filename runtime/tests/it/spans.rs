@@ -1,0 +1,43 @@
+//! The `tracing` spans of a node.
+use std::{collections::BTreeSet, sync::Mutex};
+
+use synod_protocol::NodeId;
+use tracing::{Level, Subscriber, span};
+use tracing_subscriber::{
+    Layer,
+    filter::Targets,
+    layer::{Context, SubscriberExt},
+    util::SubscriberInitExt,
+};
+
+use crate::{
+    hostile::{block_on, deliver, hello},
+    served::{channel, config, started},
+};
+
+static SPANS: Mutex<BTreeSet<(&str, Level)>> = Mutex::new(BTreeSet::new());
+
+struct Collector;
+
+impl<S: Subscriber> Layer<S> for Collector {
+    fn on_new_span(&self, span: &span::Attributes<'_>, _: &span::Id, _: Context<'_, S>) {
+        let span = span.metadata();
+        SPANS.lock().expect("no thread panics with the lock").insert((span.name(), *span.level()));
+    }
+}
+
+/// A span at the level `info` would change the lines that a node prints by default.
+#[test]
+fn the_disk_and_the_connections_have_spans_at_the_level_debug() {
+    // The subscriber is global, because the node starts threads of its own.
+    let ours = Targets::new().with_target("synod_runtime", Level::TRACE);
+    tracing_subscriber::registry().with(Collector).with(ours).init();
+    tracing::callsite::rebuild_interest_cache();
+    let config = config("spans", false);
+    let client = started(&config);
+    client.snapshot(NodeId(1)).expect("a snapshot is written");
+    block_on(async { deliver(channel(&config, None), hello(), Vec::new()).await });
+    let names = ["accept", "connect", "inbound", "outbound", "recovery", "snapshot", "sync"];
+    let spans = SPANS.lock().expect("no thread panics with the lock").clone();
+    assert_eq!(spans, names.map(|name| (name, Level::DEBUG)).into());
+}
