@@ -16,9 +16,12 @@ pub mod commands;
 #[doc(hidden)]
 pub use commands as again;
 mod excerpt;
+mod step_log;
 
 // An algorithm describes itself with these modules.
 pub mod load;
+#[cfg(feature = "proptest")]
+mod strategy;
 pub mod promise;
 mod monitor;
 mod confirmed_reads;
@@ -78,11 +81,16 @@ pub use explore::check::Check;
 pub use promise::Promise;
 pub use registry::{Entry, Listing, Spec};
 pub use simulated::{Invariants, Simulated, Usual, in_words, scenario, simulate, simulation, simulation_of};
+#[cfg(feature = "proptest")]
+pub use strategy::sample;
 pub use subject::Subject;
 pub use synod_linearizability::{DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
 pub use synod_simulator::{
     self as simulator, ClientCall, Disagreement, Draws, Fault, Repeat, Sometimes, Tally, Tolerance,
 };
+#[cfg(feature = "stateright")]
+#[doc(inline)]
+pub use testing::model;
 pub use testing::{explore, sweep};
 pub use walk::walk;

@@ -9,12 +9,14 @@ use std::{
 
 use serde_json::{Map, Value};
 use synod_simulator::{ConfigError, Fault, Tally as Sometimes};
+use tracing::dispatcher::with_default;
 
 use crate::{
     commands,
     counterexample::{Counterexample, MOST_ROWS, search},
     draw::{Overrides, draw},
     node_knobs,
+    step_log::{self, logged},
     subject::Subject,
 };
 
@@ -82,12 +84,14 @@ pub fn sweep(
     let mut tally =
         Tally::new(subject.name, options.seeds, options.shard, faults, options.overrides.in_words());
     let jobs = options.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
-    let mut refused = None;
+    // With one thread, the steps of different seeds do not mix in the log.
+    let jobs = if step_log::is_enabled() { 1 } else { jobs };
+    let (subscriber, mut refused) = (step_log::subscriber(), None);
     hunt(
         options.seeds.of(options.shard),
         jobs.max(1),
         interrupted,
-        &|seed| one(subject, seed, options),
+        &|seed| with_default(&subscriber, || one(subject, seed, options)),
         &mut |seed, run| {
             let run = match run {
                 Ok(run) => run,
@@ -113,7 +117,7 @@ pub fn sweep(
 fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigError> {
     let config = draw(subject, seed, &options.faults, &options.overrides);
     let node = options.overrides.node(subject, &config)?;
-    let (ended, mut sometimes) = (subject.seed)(&config, node.as_ref())?;
+    let (ended, mut sometimes) = logged(Some(seed), "timed", || (subject.seed)(&config, node.as_ref()))?;
     if let Some((_, scenario)) = &options.overrides.scenario {
         sometimes += &rules_that_struck(scenario.rules.len(), &ended.idle_rules);
     }
@@ -129,7 +133,7 @@ fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigErr
         violation = Some(repeated::violation(subject));
     }
     if violation.is_none() && options.has_moves(subject) {
-        violation = (subject.moves)(&config);
+        violation = logged(Some(seed), "untimed", || (subject.moves)(&config));
     }
     Ok(Run { seed, counts, sometimes, trace_hash, virtual_ns, is_undecided, violation })
 }

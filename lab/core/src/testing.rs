@@ -8,17 +8,21 @@ use std::{
 
 use synod_protocol::Node;
 
-use crate::{Subject, simulated::Simulated};
+use crate::{Subject, simulated::Simulated, step_log};
 
 mod explored;
 mod hung;
 mod kept;
+#[cfg(feature = "stateright")]
+mod model;
 mod repeated;
 mod report;
 mod steps;
 mod swept;
 pub use explored::{Effort, explored};
 pub use kept::Test;
+#[cfg(feature = "stateright")]
+pub use model::model;
 pub use swept::Sweep;
 
 /// Runs each of these seeds, a small cluster with faults, clients and sizes of its own, as `synod sweep` does.
@@ -26,6 +30,10 @@ pub use swept::Sweep;
 /// The seeds depend on nothing but the algorithm, so a test that passes keeps passing until the code changes. With
 /// `SYNOD_SEED=71` in the environment, that seed runs alone. A run that failed is kept as a replay file in `synod-failures/`
 /// beside `Cargo.toml`, and tried first from then on: commit it, as a regression test.
+///
+/// Each step is a `tracing` event at the level `debug`, with the target `synod::step` and the fields `seed`, `run`, `step`, `at` (the
+/// virtual time), `node` and `what`. The events go to the subscriber of the calling thread. If there is none, `RUST_LOG=debug` prints them
+/// to stderr; add `SYNOD_SEED` to see one seed.
 ///
 /// # Panics
 /// A property is violated: with the seed, the shortest way to the violation that was found, and the command that runs the seed
@@ -38,6 +46,7 @@ pub fn sweep<A: Simulated>(seeds: Range<u64>) {
             .parse()
             .unwrap_or_else(|_| panic!("SYNOD_SEED={seed}: a seed is a whole number from 0 on"))
     });
+    let _printing = step_log::print_if_asked();
     let sweep = Sweep::of::<A>(Test::this());
     let done = match alone {
         Some(seed) => sweep.seeds(seed..u64::saturating_add(seed, 1)),

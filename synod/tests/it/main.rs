@@ -27,9 +27,12 @@ mod kept;
 mod late;
 mod lock;
 mod old_names;
+mod logging;
 mod repeated;
 mod small_scope;
 mod tokens;
+mod with_proptest;
+mod with_stateright;
 
 #[allow(dead_code, reason = "the test calls no `main`")]
 #[cfg(feature = "program")]

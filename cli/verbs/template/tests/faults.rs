@@ -2,6 +2,7 @@
 use register::{Ask, Register};
 
 /// A thousand small clusters. Each seed decides which messages are lost, who crashes, and whose link is cut.
+/// `RUST_LOG=debug SYNOD_SEED=7 cargo test survives_faults` prints each step of one seed.
 #[test]
 fn survives_faults() {
     synod::sweep::<Register>(0..1000);

@@ -15,10 +15,12 @@
 //!
 //! The form 1 had no deviations, and is read as well.
 use std::{
+    hash::Hasher,
     io::{self, BufRead, Write},
     mem,
 };
 
+use fnv::FnvHasher;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value as Json;
 use synod_protocol::Violation;
@@ -355,13 +357,8 @@ fn are_there(config: &Config) -> Result<(), ReplayFileError> {
 }
 
 /// An FNV-1a hash. It shows that a file was edited, but does not protect against forgery.
-struct Digest(u64);
-
-impl Default for Digest {
-    fn default() -> Self {
-        Digest(0xcbf2_9ce4_8422_2325)
-    }
-}
+#[derive(Default)]
+struct Digest(FnvHasher);
 
 impl Digest {
     /// Of one line.
@@ -372,14 +369,13 @@ impl Digest {
     }
 
     fn line(&mut self, line: &str) {
-        for byte in line.bytes().chain([b'\n']) {
-            self.0 = (self.0 ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-        }
+        self.0.write(line.as_bytes());
+        self.0.write(b"\n");
     }
 }
 
 impl std::fmt::Display for Digest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{:016x}", self.0)
+        write!(f, "{:016x}", self.0.finish())
     }
 }

@@ -13,6 +13,7 @@ pub use crate::data::{Replayed, Until};
 use crate::{
     diagram::{Diagram, Untold},
     simulated::{Simulated, simulation, watch},
+    step_log,
     subject::{Subject, run, typed},
     verdict::{DETERMINISM, Ended, Judge, LIVENESS, TERMINATION, is_of_time},
 };
@@ -169,6 +170,7 @@ fn is_of_service(violation: &Violation) -> bool {
 }
 
 /// Plays the text of a replay file, and fails if it still ends in a violation. Tests made of a counterexample call this.
+/// With `RUST_LOG=debug`, it prints each step.
 ///
 /// # Errors
 /// The violation that it ends in, or what is wrong with the text.
@@ -178,6 +180,8 @@ pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>>
 
 fn holds_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
     let found = Counterexample::read(subject, text, false)?;
-    let violation = (subject.replay)(&found, Until::default())?.violation;
+    let _printing = step_log::print_if_asked();
+    let violation =
+        step_log::logged(found.seed, "replay", || (subject.replay)(&found, Until::default()))?.violation;
     violation.map_or(Ok(()), |violation| Err(violation.into()))
 }

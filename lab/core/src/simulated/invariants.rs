@@ -7,6 +7,7 @@ use super::Simulated;
 use crate::{
     confirmed_reads::{CONFIRMED_READS, ReadWatch},
     endless::Endless,
+    step_log::StepLog,
 };
 
 /// An [`Observer`] that can be copied, so that a run can be turned back.
@@ -46,9 +47,14 @@ impl<N: Node> Clone for Box<dyn Invariants<N>> {
 /// All that each step of a run is checked for.
 #[inline(never)]
 pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
-    match invariants::<A>() {
+    let checks: Box<dyn Invariants<A::Node>> = match invariants::<A>() {
         Some(invariants) => Box::new((Endless::default(), invariants)),
         None => Box::new(Endless::default()),
+    };
+    // The log comes first, so that it has the step that violates an invariant.
+    match StepLog::current() {
+        Some(log) => Box::new((log, checks)),
+        None => checks,
     }
 }
 

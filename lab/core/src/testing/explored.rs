@@ -49,15 +49,10 @@ pub fn explored<A: Simulated>(
     test: &Test,
     effort: Effort,
 ) -> Result<Option<String>, String> {
-    let budget: Budget = budget.parse().map_err(|error| format!("the budget {budget:?}: {error}"))?;
     let calls = scripts.iter().map(Vec::len).sum();
-    somebody_asks(budget, calls)?;
-    let nodes = A::LEAST_NODES.max(3);
+    let budget = checked_budget(budget, calls)?;
     let search = |budget: Budget, engine: Engine, states: u64| {
-        let scope = Scope {
-            scripts: scripts.clone(),
-            ..Scope::new(A::NAME, "a test", nodes, A::config(nodes), budget)
-        };
+        let scope = scope::<A>(budget, scripts.clone());
         let limits = Limits { states: Some(states), ..Limits::default() };
         let cluster = cluster::<A, ()>(scope.clone());
         let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true)
@@ -77,6 +72,21 @@ pub fn explored<A: Simulated>(
         ));
     }
     Ok(note)
+}
+
+/// Returns the cluster of a test: three nodes, or the least that the algorithm needs.
+pub(super) fn scope<A: Simulated>(
+    budget: Budget,
+    scripts: Vec<Vec<<A::Node as Node>::Request>>,
+) -> Scope<A::Node> {
+    let nodes = A::LEAST_NODES.max(3);
+    Scope { scripts, ..Scope::new(A::NAME, "a test", nodes, A::config(nodes), budget) }
+}
+
+/// Reads the budget of a test whose scripts have this number of calls.
+pub(super) fn checked_budget(budget: &str, calls: usize) -> Result<Budget, String> {
+    let budget: Budget = budget.parse().map_err(|error| format!("the budget {budget:?}: {error}"))?;
+    somebody_asks(budget, calls).map(|()| budget)
 }
 
 /// # Errors

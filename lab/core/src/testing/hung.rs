@@ -15,13 +15,14 @@ use std::{
 };
 
 use synod_simulator::Config;
+use tracing::dispatcher::with_default;
 
 use super::{
     kept::Test,
     steps::{Line, Tell},
 };
 use crate::{
-    Subject,
+    Subject, step_log,
     sweep::{self, Options, Progress, Swept, tally::Violated},
 };
 
@@ -49,16 +50,18 @@ pub(super) fn sweep(subject: &'static Subject, options: Options, look: Duration)
     let mut seed = options.seeds.from;
     // A panic is told under the name of the test.
     let name = thread::current().name().unwrap_or("main").to_owned();
+    let subscriber = step_log::subscriber();
+    let sweep = move || sweep::sweep(subject, &options, &AtomicBool::new(false), &mut Beat(beat));
     let sweeping = thread::Builder::new()
         .name(name)
-        .spawn(move || sweep::sweep(subject, &options, &AtomicBool::new(false), &mut Beat(beat)))
+        .spawn(move || with_default(&subscriber, sweep))
         .expect("the machine has a thread left");
     let mut looks = 0;
     while looks < LOOKS {
         match beats.recv_timeout(look) {
             // Seeds end in their order.
             Ok(()) => (seed, looks) = (seed + 1, 0),
-            Err(RecvTimeoutError::Timeout) => looks += 1,
+            Err(RecvTimeoutError::Timeout) => looks += u32::from(!step_log::is_writing()),
             Err(RecvTimeoutError::Disconnected) => {
                 return Ok(sweeping.join().unwrap_or_else(|panic| resume_unwind(panic)));
             }

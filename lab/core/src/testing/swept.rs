@@ -21,6 +21,7 @@ use crate::{
     counterexample::{Counterexample, replay::Until, search},
     draw::draw,
     simulated::Simulated,
+    step_log,
     sweep::{Options, Swept, plan::Seeds, tally::Violated},
     verdict::{DETERMINISM, can_spare_disk},
 };
@@ -112,6 +113,7 @@ impl Sweep {
 
     /// Shrinks the failure of this seed, keeps it, and tells it.
     fn failure(&self, seed: u64, options: &Options) -> String {
+        let _muted = step_log::mute();
         let subject = self.subject;
         if let Err(report) = self.is_repeatable(seed) {
             return report;
@@ -134,6 +136,7 @@ impl Sweep {
 
     /// Makes the run of a seed twice, as a sweep does with its first one.
     fn is_repeatable(&self, seed: u64) -> Result<(), String> {
+        let _muted = step_log::mute();
         let options = Options::new(self.subject, Seeds { from: seed, to: u64::saturating_add(seed, 1) });
         let Ok(Swept { tally, .. }) = hung::sweep(self.subject, options.clone(), self.look) else {
             return Err(self.hangs(seed, &options));
@@ -156,8 +159,10 @@ impl Sweep {
                 return Err(kept.unreadable(&why));
             }
         };
-        let replayed = (self.subject.replay)(&found, Until::default()).map_err(|error| error.to_string())?;
+        let replay = || (self.subject.replay)(&found, Until::default());
+        let replayed = step_log::logged(found.seed, "replay", replay).map_err(|error| error.to_string())?;
         if let Some(violation) = replayed.violation {
+            let _muted = step_log::mute();
             let found = Counterexample { violation, ..found };
             return Err(report(self.subject, &found, None, &self.test, Some((&kept.path, Ok(())))));
         }

@@ -1,0 +1,41 @@
+//! A small cluster as a model for stateright.
+use std::io::{self, Write as _};
+
+use synod_model_check::Cluster;
+use synod_protocol::Node;
+
+use super::explored::{checked_budget, scope};
+use crate::{
+    explore::cluster,
+    simulated::{self, Simulated},
+};
+
+/// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a `stateright::Model`.
+///
+/// Its `always` properties are the algorithm's [promise](Simulated::promise) and the assertions in its nodes. Its `sometimes`
+/// properties say that a call returns, and that each fault of the budget happens.
+///
+/// The model does not check [`Simulated::invariants`] and [`Simulated::confirmed_reads`], because their memory is not part of its state.
+/// If the algorithm has either, this function prints a warning. `explore` and `sweep` check them.
+///
+/// # Panics
+/// The budget cannot be read, or lets no client call.
+#[track_caller]
+pub fn model<A: Simulated>(
+    budget: &str,
+    scripts: Vec<Vec<<A::Node as Node>::Request>>,
+) -> Cluster<A::Node, ()> {
+    let budget = match checked_budget(budget, scripts.iter().map(Vec::len).sum()) {
+        Ok(budget) => budget,
+        Err(error) => panic!("{error}"),
+    };
+    if simulated::invariants::<A>().is_some() {
+        // The test harness hides what `eprintln!` prints in a test that passes.
+        let _ = writeln!(
+            io::stderr(),
+            "warning: stateright does not check the invariants of {}; `synod::explore` does",
+            A::NAME
+        );
+    }
+    cluster::<A, ()>(scope::<A>(budget, scripts))
+}
