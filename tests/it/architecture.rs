@@ -77,7 +77,7 @@ const RULES: &[Rule] = &[
     rule(
         "runtime-log",
         &[],
-        &["serde", "serde_json", "thiserror"],
+        &["crc32c", "serde", "serde_json", "thiserror"],
         "the simulator and real nodes share the log, so it knows neither",
     ),
     // Algorithms and applications that differ from `ALGORITHM`.
@@ -100,7 +100,7 @@ const RULES: &[Rule] = &[
     rule(
         "runtime-driver",
         &["protocol", "runtime-log"],
-        &["serde_json"],
+        &["rand", "serde_json"],
         "it is compiled for each algorithm, and so has no socket",
     ),
     rule("runtime", &["protocol", "runtime-log", "runtime-driver"], ANY, HARNESS),
@@ -172,7 +172,7 @@ const RESERVED: &[(&str, &[&str], &str)] = &[
     ("tokio", &["runtime", "telemetry"], "only the runtime and the exporter have sockets"),
     ("tonic", &["runtime", "telemetry"], "only the runtime and the exporter speak gRPC"),
     ("opentelemetry", &["telemetry"], "all other crates describe a run by its steps"),
-    ("stateright", &["model-check"], "the model checker can be changed in one place"),
+    ("stateright", &["model-check", "synod"], "only `model-check` calls it, and `synod` re-exports it"),
     ("tla-checker", &["tla"], "two engines check the specs, and other crates see neither"),
 ];
 

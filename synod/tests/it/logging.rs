@@ -1,8 +1,7 @@
 //! Simulated steps as `tracing` events.
 use std::{
     collections::{BTreeMap, BTreeSet},
-    env, fmt,
-    process::Command,
+    fmt,
     sync::{Arc, Mutex},
     thread,
     time::Duration,
@@ -102,9 +101,11 @@ fn a_subscriber_that_blocks_is_not_a_node_that_hangs() {
 
 /// Runs one seed of the test that `synod new` writes, in a process of its own, and returns its stderr.
 fn stderr(rust_log: Option<&str>) -> String {
-    let mut test = Command::new(env::current_exe().expect("the tests are a program"));
-    test.args(["--exact", "faults::survives_faults"]).env("SYNOD_SEED", "3").env_remove("RUST_LOG");
-    let output = test.envs(rust_log.map(|filter| ("RUST_LOG", filter))).output().expect("the test starts");
+    let mut test = synod_tests_child::Program::test("faults::survives_faults");
+    if let Some(filter) = rust_log {
+        test.env("RUST_LOG", filter);
+    }
+    let output = test.env("SYNOD_SEED", "3").output();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
