@@ -251,7 +251,9 @@ fn over_grpc_each_request_has_the_headers() {
 fn a_target_that_ignores_the_environment_gets_none_of_its_headers() {
     const VARIABLE: &str = "OTEL_EXPORTER_OTLP_HEADERS";
     if env::var(VARIABLE).as_deref() != Ok("x-key=secret") {
-        let mut again = synod_tests_child::Program::test("live::a_target_that_ignores_the_environment_gets_none_of_its_headers");
+        let mut again = synod_tests_child::Program::test(
+            "live::a_target_that_ignores_the_environment_gets_none_of_its_headers",
+        );
         let output = String::from_utf8(again.env(VARIABLE, "x-key=secret").output().stdout).expect("text");
         assert!(output.contains("1 passed"), "{output}");
         return;
