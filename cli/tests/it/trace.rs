@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::{SHORT, folder, stderr, stdout, synod};
 
 /// What the program says of these two steps, as JSON.
-fn order(here: &std::path::PathBuf, a: usize, b: usize) -> Value {
+fn order(here: &std::path::Path, a: usize, b: usize) -> Value {
     let output = synod(here, &format!("trace o/trace.jsonl --before {a} {b} --json"));
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     serde_json::from_str(&stdout(&output)).expect("a JSON document")

@@ -147,15 +147,18 @@ impl Follower {
 fn short_records_expand_to_the_snapshots_that_were_taken() {
     let puts: Vec<_> = (0..12).map(|key| Shared::new(large_put(key))).collect();
     let mut counts = Counts::default();
-    for seed in 0..12 {
+    for seed in 0..13 {
         let (mut dice, mut log, mut round) = (Dice(Xoshiro256PlusPlus::seed_from_u64(seed)), Vec::new(), 1);
-        let mut follower = Follower::new(&Config { snapshot_every: 60, ..dice.config() }, counts);
+        // A checkpoint is split only beyond 256 votes. One follower takes no snapshot, so that it gets there whatever is drawn.
+        let keeps_votes = seed == 12;
+        let snapshot_every = if keeps_votes { 10_000 } else { 60 };
+        let mut follower = Follower::new(&Config { snapshot_every, ..dice.config() }, counts);
         for _ in 0..150 {
             for _ in 0..=dice.below(5) {
                 log.push(dice.value(log.len(), &puts));
             }
             match dice.below(30) {
-                0 | 1 => follower.restart(&dice.config()),
+                0 | 1 if !keeps_votes => follower.restart(&dice.config()),
                 2..=5 => follower.checkpoint(),
                 6 | 7 => {
                     // A leader proposes a value that is never chosen.
@@ -163,7 +166,7 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
                     follower.accept(round + 1, chosen.next(), &[dice.value(log.len(), &puts)], chosen);
                     round += 2;
                 }
-                8 => {
+                8 if !keeps_votes => {
                     let mut peer =
                         Follower::new(&Config { snapshot_every: 1, ..dice.config() }, Counts::default());
                     log.extend((0..20).map(|_| dice.value(0, &puts)).collect::<Vec<_>>());

@@ -7,7 +7,7 @@ use std::{
 use serde_json::json;
 use synod_atomic_commit::{Config, paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_lab::{
-    atomic_commit::{Commit, Style},
+    atomic_commit::{Commit, CommitProtocol},
     conform::{Conforms, actions::Actions},
 };
 use synod_protocol::by_hand::dialogue::play;
@@ -39,7 +39,7 @@ fn folder() -> PathBuf {
 }
 
 /// The spec accepts each, and nothing in it leaves a choice.
-fn are_followed<P: Style>(names: &[&str])
+fn are_followed<P: CommitProtocol>(names: &[&str])
 where
     Commit<P>: Conforms<Node = P>,
 {
@@ -62,7 +62,7 @@ where
 }
 
 /// What was done in a dialogue, and whether the spec does it.
-fn followed<P: Style>(shelf: &Shelf, name: &str) -> (Vec<serde_json::Value>, Followed)
+fn followed<P: CommitProtocol>(shelf: &Shelf, name: &str) -> (Vec<serde_json::Value>, Followed)
 where
     Commit<P>: Conforms<Node = P>,
 {
@@ -73,7 +73,7 @@ where
 }
 
 /// Plays a dialogue: among whom, and what they did.
-fn actions<P: Style>(name: &str) -> (Config, Vec<serde_json::Value>)
+fn actions<P: CommitProtocol>(name: &str) -> (Config, Vec<serde_json::Value>)
 where
     Commit<P>: Conforms<Node = P>,
 {
