@@ -146,10 +146,10 @@ pub(super) fn lost(packet: &Span) -> Option<String> {
 }
 
 impl Exchange<'_> {
-    /// The copy of a question that got furthest counts. Among copies that got a yes, the asker acted on the first answer.
+    /// The copy of a question that got furthest counts. A yes also beats any later answer, because the asker acted on it.
     fn is_better_than(&self, other: &Self) -> bool {
-        let both_got_yes = self.yes == Some(true) && other.yes == Some(true);
-        self.got() > other.got() || both_got_yes && self.answered < other.answered
+        let is_earlier_yes = self.yes == Some(true) && self.answered < other.answered;
+        self.got() > other.got() || is_earlier_yes
     }
 
     /// How far the question got.
