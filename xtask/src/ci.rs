@@ -114,7 +114,7 @@ fn doc() -> Result<()> {
 /// Builds and grades the labs of `teaching/courses/`, and then other submissions. All share one build of the library, in `labs` of the target folder.
 fn labs() -> Result<()> {
     let package = "--quiet --locked --package synod-teaching --features grading-tests";
-    must_hold(cargo(&format!("run {package} -- check --desk")).arg(target()?.join("labs")))?;
+    must_hold(cargo(&format!("run {package} -- check --build-dir")).arg(target()?.join("labs")))?;
     must_hold(&mut cargo(&format!("test {package} --test it grading::")))
 }
 

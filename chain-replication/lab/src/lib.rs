@@ -27,7 +27,7 @@ pub const CRAQ: Listing = Listing {
     #[cfg(feature = "nodes")]
     restorable: Some(restore::CHAIN),
     ..Listing::of(
-        Entry::of::<Craq>("the same, with reads at every server (Terrace & Freedman 2009)")
+        Entry::of::<Craq>("a chain with reads at every server (Terrace & Freedman 2009)")
             .held_to_spec::<Craq>()
             .compared::<Craq>()
             .explored::<Craq>(),

@@ -31,7 +31,7 @@ fn hand_in(here: &Path, name: &str, solution: &str) {
 }
 
 fn grade(here: &Path, line: &str) -> String {
-    let mut grade = command(here, &format!("grade --format json {line} --desk"));
+    let mut grade = command(here, &format!("grade --format json {line} --build-dir"));
     // What more optimisation would take to build is longer than all these tests.
     let (code, grades, error) = ended(grade.arg(desk()).env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "1"));
     assert_eq!(code, Some(1), "some points are lost: {error}");
