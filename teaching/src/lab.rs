@@ -72,7 +72,7 @@ pub(crate) struct Replace {
     pub(crate) by: String,
 }
 
-/// A piece of the reference that is replaced. The files of `mutants/` have edits of the same shape.
+/// A piece of the reference that is replaced. The files of `FAMILY/mutants/` have edits of the same shape.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Edit {
@@ -81,7 +81,7 @@ pub(crate) struct Edit {
     pub(crate) by: String,
 }
 
-/// Bugs of a file in `mutants/` that the judge can turn on.
+/// Bugs of a file in `FAMILY/mutants/` that the judge can turn on.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Plant {
