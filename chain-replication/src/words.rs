@@ -116,7 +116,7 @@ impl ChainEvent {
             Admitted { epoch, server } => note!("LETS {server} JOIN in epoch {epoch}").major(),
             Named { server, was_known: false, .. } => note!("hears of {server}"),
             Named { epoch, server, .. } => Note::fact(format!("EPOCH {epoch} IS WITHOUT {server}"))
-                .because("it has lost its disk, and has to join anew")
+                .because("it has lost its disk, and has to rejoin")
                 .major(),
             SaidHello { .. } => note!("is nobody yet"),
             IgnoredOldEpoch { epoch, .. } => note!("ignores e{epoch}").refuses("the epoch is over"),

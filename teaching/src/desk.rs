@@ -118,8 +118,8 @@ impl<'a> Desk<'a> {
             let lost =
                 parts.iter().find(|earlier| earlier.story.is_some() && part.needs.contains(&earlier.name));
             let (judged, story) = match (&program, lost) {
-                (Err(_), _) => (false, Some("not judged: the solution was not built".to_owned().into())),
-                (_, Some(lost)) => (false, Some(format!("not judged: it needs {}", lost.name).into())),
+                (Err(_), _) => (false, Some("not checked: the solution was not built".to_owned().into())),
+                (_, Some(lost)) => (false, Some(format!("not checked: it needs {}", lost.name).into())),
                 (Ok(program), None) => (true, self.judge(program, part)?),
             };
             let points = if story.is_none() { part.points } else { 0 };

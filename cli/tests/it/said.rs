@@ -30,7 +30,7 @@ fn what_could_not_be_judged_is_no_success() {
     let told = "--scenario s.toml --set disk.damaged_at_most=5";
     let run = synod(&here, &format!("run raft --seed 1 --sim-time 5s --files none {told}"));
     assert_eq!(run.status.code(), Some(3), "{}", stdout(&run));
-    assert!(stdout(&run).contains("not judged: 3 nodes are gone for good"), "{}", stdout(&run));
+    assert!(stdout(&run).contains("not checked: 3 nodes are gone for good"), "{}", stdout(&run));
     let sweep = synod(&here, &format!("sweep raft --seeds 0..8 {told}"));
     assert_eq!(sweep.status.code(), Some(3), "{}", stdout(&sweep));
     // As many as it can do without.
@@ -77,7 +77,7 @@ fn a_sweep_has_the_nodes_that_its_scenario_names() {
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(stdout(&output).contains("4 crashes"), "{}", stdout(&output));
     let output = synod(&here, "sweep raft --seeds 0..4 --scenario three.toml");
-    assert!(output.status.code() == Some(2) && stderr(&output).contains("strikes n7"), "{}", stderr(&output));
+    assert!(output.status.code() == Some(2) && stderr(&output).contains("targets n7"), "{}", stderr(&output));
 }
 
 /// Two-phase commit cannot do without a disk, so none is damaged; whoever asked for it is told, in whatever way.

@@ -199,7 +199,7 @@ fn a_sweep_follows_a_scenario_and_turns_knobs() {
     }
     let output = synod(&here, "run multipaxos --faults wipe --seed 1");
     assert!(
-        output.status.code() == Some(2) && stderr(&output).contains("do not join anew"),
+        output.status.code() == Some(2) && stderr(&output).contains("do not rejoin"),
         "{}",
         stderr(&output)
     );

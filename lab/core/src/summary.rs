@@ -160,7 +160,7 @@ impl<N: Node> Observer<N> for Storyteller<N> {
                 format!("{node} is back, with {records} record{}", if *records == 1 { "" } else { "s" }),
             )),
             (What::Wiped, Place::Node(node)) => {
-                Some(Line::new(format!("{node} gets an empty disk, and will have to join anew")))
+                Some(Line::new(format!("{node} gets an empty disk, and will have to rejoin")))
             }
             (What::Ended { why }, Place::Node(node)) => {
                 Some(Line::new(format!("{node} is gone for good: {why}")))

@@ -151,9 +151,9 @@ fn without_places(story: &str) -> String {
 pub fn after_the_heal(liveness: &Liveness) -> String {
     let names = |core: &[NodeId]| core.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
     match liveness {
-        Liveness::NotJudged => "not judged: the run ended before".to_owned(),
+        Liveness::NotJudged => "not checked: the run ended before".to_owned(),
         Liveness::TooFewLeft { ended } => {
-            format!("not judged: {ended} nodes are gone for good, and the cluster cannot do without so many")
+            format!("not checked: {ended} nodes are gone for good, and the cluster cannot do without so many")
         }
         Liveness::Live { first_commit_after, all_after, .. } => format!(
             "the first new operation took effect {:.3} s after the heal, all after {:.3} s",

@@ -124,7 +124,7 @@ impl Operator<'_> {
         // A node with a new disk gets nothing before it is admitted, so it has all that it needs when it has caught up a second time.
         if !(self.are_whole().await && self.are_whole().await) {
             let words = self.local.last_words(id);
-            self.report.missing.push(format!("{id} does not join anew with a replaced disk: {words}"));
+            self.report.missing.push(format!("{id} does not rejoin with a replaced disk: {words}"));
         }
         Ok(Some(format!("{id} lost its disk, and was started with --replaced-disk {disk}")))
     }

@@ -33,8 +33,7 @@ impl Config {
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
         let told = self.deviations.iter().flatten();
         let told = told.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
-        for (knob, number) in [("the number of rules", rules), ("the number of strikes that are told", told)]
-        {
+        for (knob, number) in [("the number of rules", rules), ("the number of listed faults", told)] {
             within(knob, number.max(1).try_into().unwrap_or(u32::MAX), u16::MAX.into())?;
         }
         if let Some((knob, _)) = self.longest().into_iter().find(|(_, longest)| *longest > A_YEAR) {
@@ -119,7 +118,7 @@ impl Config {
         longest.extend(strikes.map(|range| ("nemesis.strikes", of(range))));
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
             longest
-                .extend(rule.pick.iter().map(|action| ("the length of a strike by rule", of(&action.lasts))));
+                .extend(rule.pick.iter().map(|action| ("the length of a rule's fault", of(&action.lasts))));
             if let When::Every(pause) | When::Holds { pause, .. } = &rule.when {
                 longest.push(("the pause of a rule", of(pause)));
             }
@@ -170,7 +169,7 @@ pub enum ConfigError {
     TooShort { knob: &'static str },
     #[error("{knob} can be longer than a year; make it shorter")]
     TooLong { knob: &'static str },
-    #[error("nemesis.strikes has {fault}, which is no class that strikes now and then")]
+    #[error("nemesis.strikes has {fault}, which is not a fault that is injected now and then")]
     NoStrike { fault: Fault },
     #[error("tolerance.needed is {needed}, of {nodes} nodes; between one and all of them are needed")]
     Needed { needed: u32, nodes: u32 },
@@ -179,11 +178,11 @@ pub enum ConfigError {
     #[error("a deviation names n0; nodes are counted from n1")]
     NodeZero,
     #[error(
-        "rule {rule} of the scenario strikes n{node}, and the nodes are n1 to n{nodes}; name one of them, or have more nodes (nodes)"
+        "rule {rule} of the scenario targets n{node}, and the nodes are n1 to n{nodes}; name one of them, or have more nodes (nodes)"
     )]
     NoNode { rule: usize, node: u32, nodes: u32 },
     #[error(
-        "wipe takes the disk of a node, and the nodes of this algorithm do not join anew by themselves; leave it out"
+        "wipe takes the disk of a node, and the nodes of this algorithm do not rejoin by themselves; leave it out"
     )]
     NobodyJoins,
     #[error("the scenario turns a knob: {0}")]
@@ -192,15 +191,15 @@ pub enum ConfigError {
     #[error("the settings of the nodes make no sense: {0}")]
     Nodes(String),
     #[error(
-        "rule {rule} of the scenario strikes {node} by {fault}, and {node} never fails in this cluster; name another node, or strike its links (partition, one-way, flapping, clog, filter)"
+        "rule {rule} of the scenario targets {node} with {fault}, and {node} never fails in this cluster; name another node, or target its links (partition, one-way, flapping, clog, filter)"
     )]
     NeverFails { rule: usize, fault: Fault, node: NodeId },
     #[error(
-        "rule {rule} of the scenario strikes at {at:?}, and nothing strikes after {end:?}; write a share of the time (at = \"50%\"), or make the run longer (safety)"
+        "rule {rule} of the scenario fires at {at:?}, and no fault is injected after {end:?}; write a share of the time (at = \"50%\"), or make the run longer (safety)"
     )]
     StrikesTooLate { rule: usize, at: Duration, end: Duration },
     #[error(
-        "rule {rule} of the scenario strikes at {at:?}, and heal_at ends all strikes at {healed:?}; strike before, or heal later"
+        "rule {rule} of the scenario fires at {at:?}, and heal_at ends all faults at {healed:?}; inject it earlier, or heal later"
     )]
     StrikesAfterHeal { rule: usize, at: Duration, healed: Duration },
     #[error(
@@ -208,7 +207,7 @@ pub enum ConfigError {
     )]
     HealsTooLate { at: Duration, end: Duration },
     #[error(
-        "rule {rule} of the scenario strikes \"it\", and waits for no predicate that would say who that is; write when = \"…\", or name somebody"
+        "rule {rule} of the scenario targets \"it\", and waits for no predicate that would say who that is; write when = \"…\", or name somebody"
     )]
     Nobody { rule: usize },
 }

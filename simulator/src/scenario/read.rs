@@ -110,7 +110,7 @@ impl Reader<'_> {
             (None, None, Some(predicate), Some(pause)) => When::Holds { predicate, pause },
             (None, None, Some(_), None) => {
                 let what =
-                    "\"when\" needs \"pause\" beside it: how long until it may strike again, \"5s..10s\"";
+                    "\"when\" needs \"pause\" beside it: how long until it may fire again, \"5s..10s\"";
                 return Err(self.error(table.at, what.into()));
             }
             _ => {

@@ -345,7 +345,7 @@ fn a_scenario_is_part_of_the_configuration() {
         let error = Config::new(1).with_scenario(scenario).check().expect_err(said).to_string();
         assert!(error.contains(said), "{error}");
     };
-    refused(loss, "no class that strikes");
+    refused(loss, "not a fault that is injected");
     let crash = |who| [Action::new(Fault::Crash, MS(1)..MS(1)).who(who)];
     refused(Scenario::new("").every(MS(1)..MS(1), crash(Who::It)), "waits for no predicate");
     refused(Scenario::new("").every(MS(1)..MS(1), crash(Who::Node(NodeId(9)))), "n1 to n5");
@@ -363,16 +363,16 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
     for (scenario, said) in [
         (
             at(Moment::After(s(300))),
-            "rule 2 of the scenario strikes at 300s, and nothing strikes after 20s; write a share",
+            "rule 2 of the scenario fires at 300s, and no fault is injected after 20s; write a share",
         ),
-        (at(Moment::Share(1.0)), "rule 2 of the scenario strikes at 20s"),
+        (at(Moment::Share(1.0)), "rule 2 of the scenario fires at 20s"),
         (
             at(Moment::Share(0.6)).heal_at(Moment::Share(0.5)),
-            "strikes at 12s, and heal_at ends all strikes at 10s; strike before",
+            "fires at 12s, and heal_at ends all faults at 10s; inject it earlier",
         ),
         (
             at(Moment::Share(0.5)).heal_at(Moment::Share(0.5)),
-            "strikes at 10s, and heal_at ends all strikes at 10s; strike before",
+            "fires at 10s, and heal_at ends all faults at 10s; inject it earlier",
         ),
         (
             at(Moment::After(s(9))).heal_at(Moment::After(s(45))),

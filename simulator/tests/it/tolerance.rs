@@ -159,7 +159,7 @@ fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
         assert_eq!(is_of_links, links.contains(&fault), "{fault}");
     }
     let error = by_rule(Fault::Crash, Who::Node(MASTER)).check().expect_err("it never fails").to_string();
-    assert!(error.starts_with("rule 1 of the scenario strikes n5 by crash, and n5 never fails"), "{error}");
+    assert!(error.starts_with("rule 1 of the scenario targets n5 with crash, and n5 never fails"), "{error}");
     assert_eq!(by_rule(Fault::Crash, Who::Node(NodeId(4))).check(), Ok(()));
 }
 

@@ -85,12 +85,12 @@ impl Sweep {
         let undecided = tally.undecided.len() as u64;
         if undecided == tally.runs {
             return Err(format!(
-                "none of the {undecided} seeds could be judged. Either so many nodes were gone for good that nobody could ask the \
-                 others to serve (`Simulated::tolerance` says how many are needed), or what the clients saw is too hard to judge"
+                "none of the {undecided} seeds could be checked. Either so many nodes were gone for good that nobody could ask the \
+                 others to serve (`Simulated::tolerance` says how many are needed), or what the clients saw is too hard to check"
             ));
         }
         if undecided > 0 {
-            println!("{undecided} of {} seeds could not be judged", tally.runs);
+            println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
         let can_spare = |nodes: u32| {
             let tolerance = (subject.tolerance)(&Default::default(), nodes);
@@ -106,7 +106,7 @@ impl Sweep {
         }
         let unreached: Vec<_> = tally.sometimes.unreached().collect();
         if !unreached.is_empty() {
-            println!("untested: no seed came into {}", unreached.join(", "));
+            println!("untested: no seed reached {}", unreached.join(", "));
         }
         Ok(())
     }

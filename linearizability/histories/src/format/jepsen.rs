@@ -25,7 +25,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     let is_versioned = survey.shape == Shape::Versioned;
     let judges_versions = is_versioned && !builder.chosen.is_some_and(DataType::is_register);
     if is_versioned && !judges_versions {
-        builder.remark("versions are not judged, because the data type that was named has none".to_owned());
+        builder.remark("versions are not checked, because the data type that was named has none".to_owned());
     }
     let reader = Reader { survey, format, judges_versions };
     let mut recorder = Recorder::new(builder);
