@@ -80,6 +80,8 @@ fn a_program_that_does_not_work_ends_the_job() {
 /// The signal that ends each worker says what is wrong: here a file becomes larger than the limit.
 #[test]
 fn a_signal_that_ends_workers_is_named() {
+    // Python, for one, starts programs with this signal ignored. The children of a process that handles it get the default action.
+    signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default()).expect("it can be handled");
     let folder = Folder::new();
     let input = folder.write("text", (0..30_000).map(|number| format!("{number}\n")).collect::<String>());
     let worker = folder.write("worker", format!("#!/bin/bash\nulimit -f 16; exec {WORKER}\n"));
