@@ -33,6 +33,17 @@ fn is_the_package_of_its_folder(file: &File) -> Option<String> {
     (!named).then(|| format!("the package of this folder is {package}"))
 }
 
+/// With a second default, plain `cargo run` refuses to choose a program.
+#[test]
+fn only_the_program_is_run_by_default() {
+    let rule: Rule = |file| {
+        let is_other = file.path.ends_with("Cargo.toml") && file.path != "cli/Cargo.toml";
+        (is_other && file.text.contains("\ndefault-run")).then(|| "has `default-run`".into())
+    };
+    holds(rule);
+    fails(rule, "xtask/Cargo.toml", "[package]\ndefault-run = \"synod-xtask\"\n");
+}
+
 #[test]
 fn every_crate_takes_the_lints_of_the_workspace() {
     holds(takes_the_lints_of_the_workspace);
