@@ -152,7 +152,8 @@ pub(crate) struct SweepArgs {
 #[derive(Debug, Args)]
 #[command(after_help = exit::HELP)]
 pub(crate) struct DoctorArgs {
-    /// Run each seed four times (twice here, in a new process, and with another event queue) and compare the runs
+    /// Run each seed four times and compare the runs: twice in this process, once in a new process, and once with
+    /// another implementation of the simulator's event queue
     #[arg(long, required = true)]
     pub determinism: bool,
 
@@ -209,7 +210,8 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=9), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 
-    /// Override the scope's limits: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1
+    /// Override the scope's limits: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1. `timers` counts the
+    /// timers that fire. Even with drops=0, a message may stay undelivered
     #[arg(long, value_name = "LIST", value_parser = budget)]
     pub budget: Option<String>,
 
@@ -241,7 +243,8 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
-    /// Show the shortest path to an event that the report lists under "sometimes", such as a-node-came-back
+    /// Show the shortest path to an event that the report lists under "sometimes" (a coverage goal), such as
+    /// a-node-came-back
     #[arg(long, value_name = "EVENT", conflicts_with_all = ["scopes", "explore"])]
     pub show: Option<String>,
 
@@ -286,12 +289,13 @@ For a transaction, `ok` is true if it committed, false if it aborted, and null i
 #[derive(Debug, Args)]
 #[command(after_help = format!("{LIN_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct LinArgs {
-    /// History files; `-` is standard input
+    /// History files, not directories; `-` is standard input
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
     /// The data type [default: inferred from the operations]: register, cas-register, kv, queue, stack, set,
-    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd
+    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd. The last is the
+    /// whole store of etcd's robustness tests; Jepsen's etcd logs are a cas-register
     #[arg(long, value_name = "MODEL")]
     pub model: Option<DataType>,
 
@@ -303,7 +307,8 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "C")]
     pub consistency: Option<RequestedModel>,
 
-    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv
+    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv. `etcd` is Porcupine's copy of Jepsen's
+    /// etcd logs, where `:fail :cas` means that the comparison failed; in `jepsen` it means that nothing happened
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
 

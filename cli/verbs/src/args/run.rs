@@ -10,7 +10,7 @@ use crate::exit;
 const RUN_EXAMPLES: &str = "\
 Examples:
   synod run raft                                  five nodes, all faults, a random seed
-  synod run raft --seed 7 --faults all            the same run again, byte for byte
+  synod run raft --seed 7                         the same run every time, byte for byte
   synod run raft --faults crash,partition -v      only these faults; print every event
   synod run raft --faults none --nodes 3 --ops 50  a small run without faults, with a readable trace
   synod run raft --swarm                          swarm testing: the seed chooses faults, sizes and workload
@@ -41,9 +41,9 @@ pub(crate) struct RunArgs {
 
     /// Fault classes to inject, separated by commas: loss, duplication, delay, partition, one-way, crash, disk,
     /// clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node,
-    /// clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe. Or `none`, or `all`, which omits wipe
-    /// (docs/scenarios.md) [default: all that the algorithm tolerates, or those of --scenario; some algorithms have
-    /// a default scenario]
+    /// clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe (docs/scenarios.md explains each). Or `none`,
+    /// or `all`: every class but wipe, tolerated or not [default: all that the algorithm tolerates, which may include
+    /// wipe, or those of --scenario; some algorithms have a default scenario]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     pub faults: Option<Faults>,
 
@@ -60,7 +60,7 @@ pub(crate) struct RunArgs {
     #[arg(long, conflicts_with_all = ["scenario", "nodes", "clients"])]
     pub swarm: bool,
 
-    /// Number of clients, each with one open call at a time [default: 8]
+    /// Number of clients, each with one open call at a time [default: 8 for most algorithms]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=10_000), allow_negative_numbers = true)]
     pub clients: Option<u32>,
 

@@ -156,9 +156,9 @@ fn piped() -> Result<String, Failure> {
 
 const CALL_EXAMPLES: &str = "\
 Examples:
-  synod call '{\"Put\":7}'      a request in JSON, as in traces and replay files
-  synod call '\"Get\"'
-  synod call x=1 --node 2     makes the call at n2, and at no other node";
+  synod call '{\"get\":{\"key\":7}}'   a request of raft in JSON, as in traces and replay files
+  synod call '{\"Put\":7}'           a request of the register that `synod new` creates
+  synod call x=1 --node 2          makes the call at n2, and at no other node";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{CALL_EXAMPLES}\n\n{EXITS}"))]

@@ -42,8 +42,12 @@ Examples:
   synod torture raft --config cluster.toml            only run the clients, against a new cluster with your own nemesis
 
 Faults: crash is SIGKILL with the loss of all unsynced writes, and pause is SIGSTOP. Proxies between the nodes inject
-partition, one-way, delay and loss. Operator errors must be refused or do no harm: lost-folder, old-copy,
-replaced-disk on an intact folder, lost-disk, added-nodes and other-cluster (docs/torture.md).
+partition, one-way, delay and loss. The `mistakes` are operator errors, which must be refused or do no harm:
+  lost-folder, lost-disk   a node starts without its data; with lost-disk, it is given --replaced-disk
+  old-copy                 a node starts with an old copy of its data
+  replaced-disk            a node with intact data is given --replaced-disk
+  added-nodes              a majority of new nodes is added to the config file
+  other-cluster            a client calls with the config of another cluster (docs/torture.md)
 Ctrl-C ends the faults early, and the history is still checked.";
 
 /// The checker may take so many steps for each call, and a million more.
