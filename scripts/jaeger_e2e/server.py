@@ -114,7 +114,8 @@ class Server:
         """The names that each service has."""
         services = self.api("services").get("services", [])
         return {
-            service: [o["name"] for o in self.api("operations", service=service)["operations"]] for service in services
+            service: [o.get("name", "") for o in self.api("operations", service=service)["operations"]]
+            for service in services
         }
 
     def warnings(self, service):

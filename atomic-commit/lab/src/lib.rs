@@ -23,11 +23,9 @@ pub const TWO_PHASE: Listing = Listing {
 pub const THREE_PHASE: Listing = Listing {
     other_names: &["3PC", "three-phase-commit"],
     ..Listing::of(
-        Entry::of::<Commit<ThreePhase>>(
-            "three-phase commit, for networks that lose nothing in time (Skeen 1981)",
-        )
-        .held_to_spec::<Commit<ThreePhase>>()
-        .explored::<Commit<ThreePhase>>(),
+        Entry::of::<Commit<ThreePhase>>("three-phase commit, for synchronous networks (Skeen 1981)")
+            .held_to_spec::<Commit<ThreePhase>>()
+            .explored::<Commit<ThreePhase>>(),
     )
 };
 

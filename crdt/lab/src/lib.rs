@@ -11,7 +11,7 @@ pub const CRDT: Listing = Listing {
     other_names: &["CRDT"],
     ..Listing::of(
         Entry::of::<Crdt>(
-            "a board that everybody changes at once, without a leader (Almeida, Shoker & Baquero 2018)",
+            "replicated data types that merge concurrent updates (Almeida, Shoker & Baquero 2018)",
         )
         .held_to_spec::<Crdt>()
         .explored::<Crdt>(),

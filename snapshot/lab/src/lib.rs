@@ -12,7 +12,7 @@ use stream::Stream;
 pub const SNAPSHOT: Listing = Listing {
     other_names: &["chandy-lamport", "Chandy-Lamport"],
     ..Listing::of(
-        Entry::of::<Snapshot>("the state of a running system, by markers or colours (Chandy & Lamport 1985)")
+        Entry::of::<Snapshot>("a consistent snapshot of a running system (Chandy & Lamport 1985)")
             .held_to_spec::<Snapshot>()
             .explored::<Snapshot>(),
     )

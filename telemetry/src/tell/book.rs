@@ -63,7 +63,11 @@ impl Book {
     /// Begins a story: its root is the first span of a new trace.
     pub(super) fn begin(&mut self, story: Story, service: usize, at: Time) -> usize {
         let number = self.traces.len();
-        let name = class_of(&story.title()).to_owned();
+        // A call that began in a gap of the recording has only its key for a title, and a span needs a name.
+        let name = match class_of(&story.title()) {
+            "" if story.sort == Sort::Call => "call".to_owned(),
+            class => class.to_owned(),
+        };
         let mut root = Span::new(self.ids.root(number), name, service, Kind::Internal, at);
         root.attributes.push(Attribute::new(key::STORY, story.title().into_owned()));
         let id = self.ids.trace(&story.key());
