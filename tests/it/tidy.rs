@@ -36,7 +36,7 @@ fn is_the_package_of_its_folder(file: &File) -> Option<String> {
 /// With a second default, plain `cargo run` refuses to choose a program.
 #[test]
 fn only_the_program_is_run_by_default() {
-    let rule: Rule = |file| {
+    let rule = |file: &File| {
         let is_other = file.path.ends_with("Cargo.toml") && file.path != "cli/Cargo.toml";
         (is_other && file.text.contains("\ndefault-run")).then(|| "has `default-run`".into())
     };
