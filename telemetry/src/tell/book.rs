@@ -63,9 +63,10 @@ impl Book {
     /// Begins a story: its root is the first span of a new trace.
     pub(super) fn begin(&mut self, story: Story, service: usize, at: Time) -> usize {
         let number = self.traces.len();
-        // A call that began in a gap of the recording has only its key for a title, and a span needs a name.
+        // A span needs a name, also if its title begins with a number, as that of a call from a gap of the recording does.
         let name = match class_of(&story.title()) {
             "" if story.sort == Sort::Call => "call".to_owned(),
+            "" => "attempt".to_owned(),
             class => class.to_owned(),
         };
         let mut root = Span::new(self.ids.root(number), name, service, Kind::Internal, at);
