@@ -3,10 +3,10 @@ use std::sync::OnceLock;
 
 use synod_lab_core::{Entry, Listing};
 
-/// What a program knows of the algorithms of this repository, whether or not it offers them.
+/// The algorithms of this repository, whether or not the program offers them.
 #[derive(Clone, Copy, Debug)]
 pub struct Repository {
-    /// Those that are compiled in.
+    /// The algorithms that this build contains.
     pub listings: &'static [Listing],
     /// The names of all.
     pub names: &'static [&'static str],

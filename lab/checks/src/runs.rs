@@ -8,7 +8,7 @@ use synod_lab_core::{
 use synod_linearizability::{Options, Verdict, check, verify};
 use synod_simulator::{Action, Config, Liveness, Moment, Outcome, Scenario, Who};
 
-/// What `synod run` makes of a seed, a size, and a list of faults.
+/// Returns the configuration that `synod run` uses for this seed, size and list of faults.
 pub fn config<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) -> Config {
     let mut config = Config::new(seed).with_faults(faults);
     (config.nodes, config.clients) = (size.nodes, size.clients);
@@ -22,7 +22,7 @@ pub fn config<A: Simulated>(seed: u64, size: &Usual, faults: &[Fault]) -> Config
     config
 }
 
-/// So many nodes, and so many calls within so many seconds.
+/// Returns the size of a run: its nodes, its calls, and its length in seconds.
 pub fn size(nodes: u32, calls: u64, seconds: u64) -> Usual {
     Usual { nodes, operations: calls, sim_time: Duration::from_secs(seconds), ..Usual::default() }
 }

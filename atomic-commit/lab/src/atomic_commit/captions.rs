@@ -62,7 +62,7 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
     }
 }
 
-/// What else happened in the step of an event.
+/// The other effects of the step in which an event happened.
 struct Seen<'a> {
     id: NodeId,
     events: Vec<&'a CommitEvent>,

@@ -1,4 +1,4 @@
-//! What a run shows in Jaeger at first glance.
+//! These tests check the span names that a run shows in Jaeger.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks::has_rows;

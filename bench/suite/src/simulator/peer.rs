@@ -1,4 +1,4 @@
-//! The same workloads on turmoil, over UDP.
+//! This module runs the simulator's benchmark workloads on turmoil, over UDP.
 use std::{cell::Cell, net::Ipv4Addr, rc::Rc, time::Duration};
 
 use turmoil::{Builder, Result, Sim, net::UdpSocket};

@@ -1,4 +1,4 @@
-//! What a run shows in Jaeger at first glance.
+//! These tests check the span names that a run shows in Jaeger.
 use synod_chain_replication_lab::chain::Chain;
 use synod_lab_checks::has_rows;
 

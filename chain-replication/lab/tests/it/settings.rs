@@ -3,7 +3,7 @@ use synod_chain_replication::Config;
 use synod_chain_replication_lab::chain::{Chain, Craq};
 use synod_lab_core::{Algorithm, Simulated};
 
-/// Of three servers none can be spared if a chain of three is the shortest that answers. The master never can be.
+/// A cluster needs its master, and as many servers as the shortest chain that may answer.
 #[test]
 fn as_many_are_needed_as_the_least_chain_has() {
     let of_three = |least| Chain::needed(&Config { least, ..Chain::config(4) });

@@ -1,4 +1,4 @@
-//! What a run shows in Jaeger at first glance.
+//! These tests check the span names that a run shows in Jaeger.
 use std::collections::BTreeSet;
 
 use synod_crdt_lab::crdt::Crdt;

@@ -1,4 +1,4 @@
-//! What a run shows in Jaeger at first glance.
+//! These tests check the span names that a run shows in Jaeger.
 use synod_lab_checks::has_rows;
 use synod_quorum_lab::{abd::Abd, dynamo::Dynamo};
 
