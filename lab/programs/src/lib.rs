@@ -1,0 +1,17 @@
+//! Runs a program that reads lines on stdin and prints lines on stdout, such as a node for `synod maelstrom`.
+//!
+//! | driver | programs | time | where |
+//! |---|---|---|---|
+//! | [`real`] | any | real | every system |
+//! | [`traced`] | any | virtual | Linux on x86-64 |
+//! | [`stepped`] | those that opt in | virtual | every system |
+//!
+//! Dropping a driver ends its program, and the processes that the program started.
+#![warn(missing_docs)]
+
+mod program;
+pub mod real;
+pub mod stepped;
+pub mod traced;
+
+pub use program::{Launch, MOST_BYTES, MOST_LINES, Output, Program, Stopped};

@@ -1,0 +1,1 @@
+//! Programs that say when a step is done.

@@ -1,0 +1,1 @@
+//! Unchanged programs in virtual time.
