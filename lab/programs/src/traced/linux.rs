@@ -1,0 +1,165 @@
+//! The state of a traced program, and its steps. The modules below add the methods for one job each.
+use std::{
+    collections::{BTreeMap, VecDeque},
+    io,
+    time::Duration,
+};
+
+use nix::{errno::Errno, unistd::Pid};
+
+use crate::{Launch, Output, Program, Stopped};
+
+// Starting and ending a program.
+mod launcher;
+mod group;
+mod exec;
+// Running its threads.
+mod scheduler;
+mod processes;
+mod call;
+mod memory;
+mod pin;
+// Answering its system calls.
+mod dispatch;
+mod time;
+mod files;
+mod polls;
+mod streams;
+mod timerfd;
+mod signals;
+
+pub(super) use launcher::launch_if_asked;
+
+struct Traced {
+    group: group::Group,
+    streams: streams::Streams,
+    processes: Vec<processes::Process>,
+    /// Nothing may depend on the order of this map, because the ids differ from run to run.
+    threads: BTreeMap<Pid, processes::Thread>,
+    /// New threads whose first stop arrived before the news of their creation.
+    newborn: Vec<Pid>,
+    /// The id that `getpid` gives to the next process.
+    next_alias: i32,
+    /// Each live thread is running, in `ready` or in `parked`.
+    ready: VecDeque<Pid>,
+    parked: Vec<scheduler::Parked>,
+    /// Whether a parked thread may have a signal to handle.
+    signals_sent: bool,
+    timers: Vec<timerfd::Timer>,
+    /// The program's clock, in nanoseconds since 1970. Reading the clock advances it, so it can be slightly ahead of the test's.
+    now: u64,
+    random: memory::Random,
+    pin: Option<pin::Pin>,
+    /// How the first process ended, which ends the program.
+    ending: Option<String>,
+}
+
+/// The reason why the driver could not finish what it was doing for a thread.
+enum Trouble {
+    /// `EFAULT` means that the program passed a bad pointer, and `ESRCH` that the thread was killed.
+    Os(Errno),
+    Stop(Stopped),
+}
+
+impl From<Errno> for Trouble {
+    fn from(errno: Errno) -> Trouble {
+        Trouble::Os(errno)
+    }
+}
+
+impl From<io::Error> for Trouble {
+    fn from(error: io::Error) -> Trouble {
+        Trouble::Os(error.raw_os_error().map_or(Errno::EIO, Errno::from_raw))
+    }
+}
+
+impl From<Trouble> for Stopped {
+    fn from(trouble: Trouble) -> Stopped {
+        match trouble {
+            Trouble::Os(errno) => Stopped::Unsupported(format!("something that tracing fails on ({errno})")),
+            Trouble::Stop(stopped) => stopped,
+        }
+    }
+}
+
+type Tracing<T> = Result<T, Trouble>;
+
+fn unsupported<T>(what: &str) -> Tracing<T> {
+    Err(Trouble::Stop(Stopped::Unsupported(what.into())))
+}
+
+pub(super) fn available() -> Result<(), String> {
+    let launch = Launch {
+        command: launcher::probe(),
+        environment: Vec::new(),
+        seed: 0,
+        stderr: None,
+        records: Vec::new(),
+        step_timeout: Duration::from_secs(60),
+    };
+    match start(&launch).and_then(|mut probe| probe.step(Duration::ZERO, None)) {
+        Ok(output) if output.lines == [(time::EPOCH / time::SECOND).to_string()] => Ok(()),
+        Ok(_) => Err("a traced program still sees the real clock here".into()),
+        Err(Stopped::NotStarted(reason)) => Err(reason.to_string()),
+        Err(stopped) => Err(format!("a traced test program {stopped}")),
+    }
+}
+
+pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
+    let (streams, ends) = streams::Streams::new(launch.stderr.as_deref()).map_err(Stopped::NotStarted)?;
+    let group = launcher::spawn(launch, ends).map_err(Stopped::NotStarted)?;
+    let (first, mut random) = (group.leader(), memory::Random(launch.seed));
+    let mut traced = Traced {
+        group,
+        streams,
+        processes: Vec::new(),
+        threads: BTreeMap::new(),
+        newborn: Vec::new(),
+        next_alias: processes::first_alias(&mut random),
+        ready: VecDeque::new(),
+        parked: Vec::new(),
+        signals_sent: false,
+        timers: Vec::new(),
+        now: time::EPOCH,
+        random,
+        pin: None,
+        ending: None,
+    };
+    let memory = exec::prepare(first, &mut traced.random)?;
+    traced.add_process(first, memory);
+    traced.add_thread(first, first);
+    Ok(Box::new(traced))
+}
+
+impl Program for Traced {
+    fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
+        if let Some(how) = &self.ending {
+            return Err(Stopped::Exited(how.clone()));
+        }
+        self.now = self.now.max(time::from_test(now));
+        if let Some(line) = line {
+            self.streams.queue(line);
+        }
+        self.group.begin_step();
+        self.pin = pin::Pin::here();
+        let result = self.run_until_idle();
+        self.pin = None;
+        let result = self.group.end_step().and(result.map_err(Stopped::from));
+        if result.is_err() || self.ending.is_some() {
+            self.group.kill();
+            self.streams.finish_log();
+        }
+        if let Err(stopped) = result {
+            self.ending = Some(stopped.to_string());
+            return Err(stopped);
+        }
+        let lines = self.streams.take_lines();
+        let wake = match &self.ending {
+            Some(how) if lines.is_empty() => return Err(Stopped::Exited(how.clone())),
+            // The last lines still count. The next step follows at once, and reports the end.
+            Some(_) => Some(now),
+            None => self.earliest_deadline().map(|deadline| time::to_test(deadline).max(now)),
+        };
+        Ok(Output { lines, wake, records: Vec::new() })
+    }
+}

@@ -1,0 +1,133 @@
+//! One system call of a stopped thread, and the ways to steer it.
+//!
+//! The filter stops a thread before the kernel carries out its call. The registers then hold the call's number and arguments, and the
+//! driver can change them to skip the call, to make another call in its place, or to make the same call again later.
+use std::rc::Rc;
+
+use nix::{
+    errno::Errno,
+    libc::user_regs_struct,
+    sys::{ptrace, wait::WaitStatus},
+    unistd::Pid,
+};
+
+use super::{Traced, Tracing, memory::Memory, scheduler::Wait};
+
+pub(super) struct Call {
+    pub(super) thread: Pid,
+    pub(super) process: Pid,
+    pub(super) memory: Rc<Memory>,
+    pub(super) number: i64,
+    pub(super) arguments: [u64; 6],
+    pub(super) progress: Progress,
+    /// Whether the kernel has carried out a call for this stop, so that the thread is now past the call.
+    pub(super) is_executed: bool,
+    registers: user_regs_struct,
+}
+
+/// The part of a call that earlier attempts have done.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Progress {
+    /// The instruction and stack pointers tell this call from the calls of a signal handler that runs between two attempts.
+    place: (u64, u64),
+    pub(super) deadline: Option<u64>,
+    pub(super) written: u64,
+    /// Whether the call may now go to the kernel: its file is ready, or its thread has rested.
+    pub(super) is_cleared: bool,
+}
+
+/// The decision about a call.
+pub(super) enum Next {
+    /// The kernel carries out the call, which cannot block.
+    Pass,
+    /// The same, but the call only looks whether something has happened. A thread that keeps looking has to rest.
+    Poll,
+    /// The call returns this value, which is a negated `errno` for an error.
+    Answer(i64),
+    /// The thread makes the call again at once.
+    Again,
+    /// The thread waits, at most until the call's deadline.
+    Park(Wait),
+}
+
+pub(super) fn error(errno: Errno) -> i64 {
+    -(errno as i64)
+}
+
+/// The kernel skips a call with this number.
+const NO_CALL: u64 = u64::MAX;
+const LENGTH_OF_SYSCALL_INSTRUCTION: u64 = 2;
+
+impl Call {
+    pub(super) fn answer(&self, result: i64) -> nix::Result<()> {
+        // After a real call the number stays, because the kernel needs it to restart a call that a signal has interrupted.
+        let orig_rax = if self.is_executed { self.registers.orig_rax } else { NO_CALL };
+        ptrace::setregs(self.thread, user_regs_struct { orig_rax, rax: result as u64, ..self.registers })
+    }
+
+    /// Returns the call's arguments with one of them replaced.
+    pub(super) fn with(&self, index: usize, value: u64) -> [u64; 6] {
+        let mut arguments = self.arguments;
+        arguments[index] = value;
+        arguments
+    }
+}
+
+impl Traced {
+    /// Reads the call at which a thread is stopped.
+    pub(super) fn call(&mut self, thread: Pid) -> Tracing<Call> {
+        let registers = ptrace::getregs(thread)?;
+        let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
+        let state = self.thread(thread)?;
+        let progress = match state.attempts.iter().position(|attempt| attempt.place == (rip, rsp)) {
+            Some(index) => state.attempts.swap_remove(index),
+            None => Progress { place: (rip, rsp), ..Progress::default() },
+        };
+        let process = state.process;
+        let memory = self.process(process)?.memory.clone();
+        let (number, arguments) = (orig_rax as i64, [rdi, rsi, rdx, r10, r8, r9]);
+        Ok(Call { thread, process, memory, number, arguments, progress, is_executed: false, registers })
+    }
+
+    /// Has the kernel carry out another call in place of this one, and returns its result. That works once for each stop.
+    pub(super) fn execute(&mut self, call: &mut Call, number: i64, arguments: [u64; 6]) -> Tracing<i64> {
+        let [rdi, rsi, rdx, r10, r8, r9] = arguments;
+        let registers =
+            user_regs_struct { orig_rax: number as u64, rdi, rsi, rdx, r10, r8, r9, ..call.registers };
+        ptrace::setregs(call.thread, registers)?;
+        ptrace::syscall(call.thread, None)?;
+        call.is_executed = true;
+        match self.next_stop(call.thread)? {
+            Some(WaitStatus::PtraceSyscall(_)) => Ok(ptrace::getregs(call.thread)?.rax as i64),
+            _ => Err(Errno::ESRCH.into()),
+        }
+    }
+
+    /// Does the same for a call that needs `bytes` in the process's memory, at [`Memory::scratch`].
+    pub(super) fn execute_with(
+        &mut self,
+        call: &mut Call,
+        number: i64,
+        arguments: [u64; 6],
+        bytes: &[u8],
+    ) -> Tracing<i64> {
+        let scratch = call.memory.scratch();
+        let borrowed = call.memory.bytes(scratch, bytes.len())?;
+        call.memory.write(scratch, bytes)?;
+        let result = self.execute(call, number, arguments)?;
+        call.memory.write(scratch, &borrowed)?;
+        Ok(result)
+    }
+
+    /// Arranges that the driver decides about this call again when its thread next runs.
+    pub(super) fn repeat(&mut self, call: &Call) -> Tracing<()> {
+        let state = self.thread(call.thread)?;
+        state.attempts.push(call.progress);
+        state.is_at_call = !call.is_executed;
+        if call.is_executed {
+            let (rip, rax) = (call.registers.rip - LENGTH_OF_SYSCALL_INSTRUCTION, call.registers.orig_rax);
+            ptrace::setregs(call.thread, user_regs_struct { rip, rax, orig_rax: NO_CALL, ..call.registers })?;
+        }
+        Ok(())
+    }
+}

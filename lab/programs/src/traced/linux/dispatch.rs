@@ -1,0 +1,84 @@
+//! The table of the system calls at which a program stops. All other calls go straight to the kernel.
+use nix::{errno::Errno, libc};
+
+use super::{
+    Traced, Tracing,
+    call::{Call, Next, error},
+};
+
+type Handler = fn(&mut Traced, &mut Call) -> Tracing<Next>;
+
+pub(super) fn trapped() -> impl Iterator<Item = i64> {
+    (0..1024).filter(|&number| handler(number).is_some())
+}
+
+impl Traced {
+    pub(super) fn dispatch(&mut self, call: &mut Call) -> Tracing<Next> {
+        handler(call.number).map_or(Ok(Next::Pass), |handle| handle(self, call))
+    }
+}
+
+#[expect(non_upper_case_globals, reason = "the calls have the names that libc gives them")]
+fn handler(number: i64) -> Option<Handler> {
+    use libc::*;
+    Some(match number {
+        // Time.
+        SYS_clock_gettime | SYS_gettimeofday | SYS_time => Traced::tell_time,
+        SYS_nanosleep | SYS_clock_nanosleep => Traced::sleep,
+        SYS_futex => Traced::futex,
+        SYS_sched_yield => |_, _| Ok(Next::Poll),
+        SYS_timerfd_create => Traced::create_timer,
+        SYS_timerfd_settime | SYS_timerfd_gettime => Traced::set_or_get_timer,
+        SYS_alarm | SYS_setitimer | SYS_timer_settime => Traced::set_timer_signal,
+
+        // Files.
+        SYS_read | SYS_readv | SYS_recvfrom | SYS_recvmsg => Traced::read,
+        SYS_write | SYS_writev | SYS_sendto | SYS_sendmsg => Traced::write,
+        SYS_poll | SYS_ppoll | SYS_select | SYS_pselect6 | SYS_epoll_wait | SYS_epoll_pwait => Traced::poll,
+        SYS_flock => Traced::lock_file,
+        SYS_close | SYS_close_range | SYS_dup2 | SYS_dup3 | SYS_shutdown | SYS_connect | SYS_epoll_ctl => {
+            |traced, _| {
+                traced.files_change();
+                Ok(Next::Pass)
+            }
+        }
+
+        // Processes and signals. The first three stop so that the driver reads the clock from memory that is about to vanish.
+        SYS_exit | SYS_exit_group | SYS_execve => |_, _| Ok(Next::Pass),
+        SYS_wait4 | SYS_waitid => Traced::wait_for_child,
+        SYS_kill | SYS_tkill | SYS_tgkill | SYS_rt_sigqueueinfo | SYS_rt_tgsigqueueinfo => {
+            Traced::send_signal
+        }
+        SYS_pause | SYS_rt_sigsuspend | SYS_rt_sigtimedwait => Traced::wait_for_signal,
+        SYS_getpid => |traced, call| Ok(Next::Answer(traced.process(call.process)?.alias.into())),
+        SYS_getpgid | SYS_getsid | SYS_prlimit64 => Traced::call_with_real_id,
+        SYS_setpgid | SYS_setsid | SYS_sched_setaffinity => |_, _| Ok(Next::Answer(0)),
+
+        // The machine has seeded random numbers and one CPU. With one CPU, runtimes start few threads and do not spin on locks.
+        SYS_getrandom => |traced, call| {
+            let [buffer, length, ..] = call.arguments;
+            Ok(Next::Answer(call.memory.fill(buffer, length, &mut traced.random)? as i64))
+        },
+        SYS_sched_getaffinity => |_, call| {
+            let [_, length, mask, ..] = call.arguments;
+            if length < 8 {
+                return Err(Errno::EINVAL.into());
+            }
+            call.memory.write(mask, &1u64.to_le_bytes())?;
+            Ok(Next::Answer(8))
+        },
+        SYS_getcpu => |_, call| {
+            for &address in call.arguments[..2].iter().filter(|&&address| address != 0) {
+                call.memory.write(address, &0u32.to_le_bytes())?;
+            }
+            Ok(Next::Answer(0))
+        },
+
+        // Older kernels lack these calls, so libraries fall back on the ones above.
+        SYS_io_uring_setup | SYS_epoll_pwait2 | SYS_futex_waitv | SYS_pidfd_open | SYS_rseq | SYS_preadv2
+        | SYS_pwritev2 | SYS_sendfile | SYS_splice | SYS_tee | SYS_vmsplice | SYS_copy_file_range => {
+            |_, _| Ok(Next::Answer(error(Errno::ENOSYS)))
+        }
+        _ => return None,
+    })
+}

@@ -1,0 +1,111 @@
+//! Takes the real clock and real randomness from a process that has just called `exec`.
+//!
+//! The kernel hands both over without a system call, in the auxiliary vector on the new stack. `AT_RANDOM` points to 16 random bytes, and
+//! `AT_SYSINFO_EHDR` to the vDSO, a small library that reads the clock. The driver overwrites the bytes, and patches the process's private
+//! copy of the library.
+use std::{fs, ops::Range};
+
+use nix::{errno::Errno, libc, sys::ptrace, unistd::Pid};
+
+use super::{
+    Tracing,
+    memory::{Memory, Random},
+    unsupported,
+};
+
+/// Each reading advances the clock by this many nanoseconds, so that a loop that waits for the clock ends.
+const READING: u8 = 100;
+/// Each replaced function gets this many bytes at the end of the vDSO, where no code is.
+const SLOT: u64 = 64;
+const CODE_SEGMENT_OF_64_BITS: u64 = 0x33;
+
+pub(super) fn prepare(process: Pid, random: &mut Random) -> Tracing<Memory> {
+    let registers = ptrace::getregs(process)?;
+    if registers.cs != CODE_SEGMENT_OF_64_BITS {
+        return unsupported("32-bit code");
+    }
+    let maps = fs::read(format!("/proc/{process}/maps"))?;
+    let maps = String::from_utf8_lossy(&maps);
+    let memory = Memory::open(process, mapping(&maps, "[stack]").ok_or(Errno::ENOENT)?.end)?;
+    // The stack holds the number of arguments, their pointers, a zero, the environment's pointers, a zero, and the vector.
+    let mut at = registers.rsp + 8 * (memory.u64(registers.rsp, 0)? + 2);
+    while memory.u64(at, 0)? != 0 {
+        at += 8;
+    }
+    for entry in (at + 8..).step_by(16) {
+        match memory.u64(entry, 0)? {
+            libc::AT_NULL => break,
+            libc::AT_RANDOM => _ = memory.fill(memory.u64(entry, 8)?, 16, random)?,
+            libc::AT_SYSINFO_EHDR => {
+                // A process without a vDSO reads the clock by system calls, which is slower but just as exact.
+                if mapping(&maps, "[vdso]").is_none_or(|vdso| patch(&memory, vdso).is_err()) {
+                    memory.write(entry, &libc::AT_IGNORE.to_le_bytes())?;
+                }
+            }
+            _ => {}
+        }
+    }
+    Ok(memory)
+}
+
+fn mapping(maps: &str, name: &str) -> Option<Range<u64>> {
+    let mut bounds = maps.lines().find(|line| line.ends_with(name))?.split(['-', ' ']);
+    let mut next = || u64::from_str_radix(bounds.next()?, 16).ok();
+    Some(next()?..next()?)
+}
+
+/// Makes the vDSO's functions jump to their replacements.
+fn patch(memory: &Memory, vdso: Range<u64>) -> nix::Result<()> {
+    let mut slot = vdso.end;
+    for (name, entry) in symbols(memory, vdso.start)? {
+        let Some(code) = replacement(&name, memory.clock()) else { continue };
+        slot -= SLOT;
+        let distance = slot.wrapping_sub(entry + 5) as u32;
+        memory.write(slot, &code)?;
+        memory.write(entry, &[&b"\xe9"[..], &distance.to_le_bytes()].concat())?; // jmp slot
+    }
+    Ok(())
+}
+
+/// Lists the names and addresses in the table of dynamic symbols of the ELF file at `base`.
+fn symbols(memory: &Memory, base: u64) -> nix::Result<Vec<(Vec<u8>, u64)>> {
+    const DYNAMIC_SYMBOLS: u32 = 11;
+    let (sections, count) = (base + memory.u64(base, 0x28)?, memory.u32(base, 0x3c)? & 0xffff);
+    let section = |index: u32| sections + 64 * u64::from(index);
+    let is_table = |&header: &u64| memory.u32(header, 4) == Ok(DYNAMIC_SYMBOLS);
+    let table = (0..count).map(section).find(is_table).ok_or(Errno::ENOENT)?;
+    let (first, size) = (base + memory.u64(table, 24)?, memory.u64(table, 32)?);
+    let names = base + memory.u64(section(memory.u32(table, 40)?), 24)?;
+    let mut symbols = Vec::new();
+    for symbol in (first..first + size).step_by(24) {
+        let mut name = memory.bytes(names + u64::from(memory.u32(symbol, 0)?), 32)?;
+        name.truncate(name.iter().position(|&byte| byte == 0).unwrap_or(0));
+        symbols.push((name, base + memory.u64(symbol, 8)?));
+    }
+    Ok(symbols)
+}
+
+/// Programs call `clock_gettime` very often, so it counts in the word at `clock` and needs no stop.
+fn replacement(name: &[u8], clock: u64) -> Option<Vec<u8>> {
+    // mov eax, number; syscall; ret
+    let system_call = |number: i64| [&b"\xb8"[..], &(number as u32).to_le_bytes(), b"\x0f\x05\xc3"].concat();
+    Some(match name {
+        b"__vdso_clock_gettime" => [
+            &b"\x48\xb9"[..], // mov rcx, clock
+            &clock.to_le_bytes(),
+            &[0x48, 0x83, 0x01, READING],    // add qword [rcx], READING
+            b"\x48\x8b\x01\x31\xd2",         // mov rax, [rcx]; xor edx, edx
+            b"\xb9\x00\xca\x9a\x3b",         // mov ecx, 1000000000
+            b"\x48\xf7\xf1",                 // div rcx
+            b"\x48\x89\x06\x48\x89\x56\x08", // mov [rsi], rax; mov [rsi + 8], rdx
+            b"\x31\xc0\xc3",                 // xor eax, eax; ret
+        ]
+        .concat(),
+        b"__vdso_gettimeofday" => system_call(libc::SYS_gettimeofday),
+        b"__vdso_time" => system_call(libc::SYS_time),
+        b"__vdso_getcpu" => system_call(libc::SYS_getcpu),
+        // mov rax, -ENOSYS; ret. The caller then makes the system call.
+        b"__vdso_getrandom" => b"\x48\xc7\xc0\xda\xff\xff\xff\xc3".to_vec(),
+        _ => return None,
+    })
+}

@@ -1,0 +1,197 @@
+//! Reads and writes. A thread must never block in the kernel, because no other thread would run to release it.
+//!
+//! Before a call that may block, the thread therefore makes a `poll` in its place. If the file is ready, the thread repeats its call, which
+//! now goes to the kernel. Otherwise the thread is parked until some file changes.
+use std::{
+    fs,
+    io::Read,
+    os::unix::fs::{FileTypeExt, MetadataExt},
+};
+
+use nix::{errno::Errno, libc};
+
+use super::{
+    Traced, Tracing,
+    call::{Call, Next, error},
+    scheduler::Wait,
+    streams::Stream,
+};
+use crate::MOST_BYTES;
+
+/// The thing behind a file descriptor. The number says little: a script can redirect any of them.
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Standard(Stream),
+    /// `/dev/random` or `/dev/urandom`.
+    Random,
+    Pipe,
+    Socket,
+    /// An eventfd or the like.
+    Event,
+    /// A file on disk, a device such as `/dev/null`, or a closed descriptor.
+    NeverBlocks,
+}
+
+/// A pipe or a socket that `poll` calls writable takes this many bytes without blocking.
+const ROOM_IN_PIPE: u64 = 4096;
+const ROOM_IN_SOCKET: u64 = 65536;
+
+impl Traced {
+    fn kind(&self, call: &Call) -> Kind {
+        const RANDOM_DEVICES: [u64; 2] = [libc::makedev(1, 8), libc::makedev(1, 9)];
+        let path = format!("/proc/{}/fd/{}", call.thread, call.arguments[0] as i32);
+        let Ok(file) = fs::metadata(path) else { return Kind::NeverBlocks };
+        match file.file_type() {
+            kind if kind.is_fifo() => self.streams.identify(&file).map_or(Kind::Pipe, Kind::Standard),
+            kind if kind.is_socket() => Kind::Socket,
+            kind if kind.is_char_device() && RANDOM_DEVICES.contains(&file.rdev()) => Kind::Random,
+            _ if file.mode() & libc::S_IFMT == 0 => Kind::Event,
+            _ => Kind::NeverBlocks,
+        }
+    }
+
+    pub(super) fn read(&mut self, call: &mut Call) -> Tracing<Next> {
+        let kind = self.kind(call);
+        match kind {
+            Kind::Standard(Stream::Input) if self.streams.has_input() => Ok(Next::Pass),
+            Kind::Standard(Stream::Input) => {
+                Ok(if blocks(call)? { Next::Park(Wait::Input) } else { Next::Poll })
+            }
+            Kind::Random => {
+                let mut total = 0;
+                for (address, length) in buffers(call)? {
+                    total += call.memory.fill(address, length, &mut self.random)?;
+                }
+                Ok(Next::Answer(total as i64))
+            }
+            Kind::Pipe | Kind::Socket | Kind::Event => {
+                let blocks = blocks(call)?;
+                if blocks && !call.progress.is_cleared {
+                    return self.await_ready(call, libc::POLLIN);
+                }
+                // A read makes room for a writer.
+                if kind != Kind::Event {
+                    self.files_change();
+                }
+                Ok(if blocks { Next::Pass } else { Next::Poll })
+            }
+            Kind::Standard(_) | Kind::NeverBlocks => Ok(Next::Pass),
+        }
+    }
+
+    pub(super) fn write(&mut self, call: &mut Call) -> Tracing<Next> {
+        match self.kind(call) {
+            Kind::Standard(Stream::Input) | Kind::Random | Kind::NeverBlocks => Ok(Next::Pass),
+            Kind::Standard(stream) => self.print(call, stream),
+            Kind::Pipe if blocks(call)? => self.write_in_pieces(call, ROOM_IN_PIPE),
+            Kind::Socket if blocks(call)? => self.write_in_pieces(call, ROOM_IN_SOCKET),
+            Kind::Pipe | Kind::Socket | Kind::Event => {
+                self.files_change();
+                Ok(Next::Pass)
+            }
+        }
+    }
+
+    /// The driver copies stdout and stderr straight from the process's memory, so their pipes never fill.
+    fn print(&mut self, call: &Call, stream: Stream) -> Tracing<Next> {
+        self.thread(call.thread)?.polls = 0;
+        let mut total = 0;
+        for (address, length) in buffers(call)? {
+            let length = (length as usize).min(MOST_BYTES + 1 - total);
+            self.streams.print(stream, &call.memory.bytes(address, length)?)?;
+            total += length;
+        }
+        Ok(Next::Answer(total as i64))
+    }
+
+    /// A blocking write returns only when all bytes are written, so a large one takes an attempt for each piece.
+    fn write_in_pieces(&mut self, call: &mut Call, room: u64) -> Tracing<Next> {
+        if !call.progress.is_cleared {
+            return self.await_ready(call, libc::POLLOUT);
+        }
+        self.files_change();
+        let buffers = buffers(call)?;
+        let total = buffers.iter().fold(0, |total: u64, (_, length)| total.saturating_add(*length));
+        if total <= room {
+            return Ok(Next::Pass);
+        }
+        if call.number == libc::SYS_sendmsg {
+            // A message can carry more than bytes, so it stays in one call, and the caller sees a short write.
+            let arguments = call.with(2, call.arguments[2] | libc::MSG_DONTWAIT as u64);
+            return Ok(Next::Answer(self.execute(call, call.number, arguments)?));
+        }
+        let (address, length) = first_unwritten(&buffers, call.progress.written).ok_or(Errno::EFAULT)?;
+        let mut arguments = call.with(1, address);
+        arguments[2] = length.min(room);
+        let number = if call.number == libc::SYS_writev { libc::SYS_write } else { call.number };
+        let result = self.execute(call, number, arguments)?;
+        call.progress.written += result.max(0) as u64;
+        call.progress.is_cleared = false;
+        Ok(match call.progress.written {
+            0 => Next::Answer(result),
+            written if result > 0 && written < total => Next::Again,
+            written => Next::Answer(written as i64),
+        })
+    }
+
+    fn await_ready(&mut self, call: &mut Call, events: i16) -> Tracing<Next> {
+        let pollfd = u64::from(call.arguments[0] as u32) | (events as u64) << 32;
+        let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
+        let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
+        call.progress.is_cleared = ready > 0;
+        Ok(if ready == 0 { Next::Park(Wait::Files) } else { Next::Again })
+    }
+
+    /// The holder of a lock may be another node, so a thread that waits for the lock asks again each millisecond.
+    pub(super) fn lock_file(&mut self, call: &mut Call) -> Tracing<Next> {
+        let (operation, at_once) = (call.arguments[1], libc::LOCK_NB as u64);
+        let result = self.execute(call, call.number, call.with(1, operation | at_once))?;
+        if result != error(Errno::EWOULDBLOCK) || operation & at_once != 0 {
+            return Ok(Next::Answer(result));
+        }
+        call.progress.deadline = self.deadline(Some(1_000_000), false);
+        Ok(Next::Park(Wait::Files))
+    }
+}
+
+/// Says whether the call waits if its file is not ready.
+fn blocks(call: &Call) -> Tracing<bool> {
+    let flags_of_call = match call.number {
+        libc::SYS_recvfrom | libc::SYS_sendto => call.arguments[3],
+        libc::SYS_recvmsg | libc::SYS_sendmsg => call.arguments[2],
+        _ => 0,
+    };
+    let mut start = [0; 64];
+    let info = fs::File::open(format!("/proc/{}/fdinfo/{}", call.thread, call.arguments[0] as i32));
+    let length = info.and_then(|mut info| info.read(&mut start))?;
+    let text = String::from_utf8_lossy(&start[..length]);
+    let octal = text.lines().find_map(|line| line.strip_prefix("flags:\t"));
+    let flags_of_file = octal.and_then(|octal| i32::from_str_radix(octal, 8).ok()).unwrap_or(0);
+    Ok(flags_of_call as i32 & libc::MSG_DONTWAIT == 0 && flags_of_file & libc::O_NONBLOCK == 0)
+}
+
+/// Lists the addresses and lengths of the call's buffers.
+fn buffers(call: &Call) -> nix::Result<Vec<(u64, u64)>> {
+    let ([_, address, length, ..], memory) = (call.arguments, &call.memory);
+    let (vector, count) = match call.number {
+        libc::SYS_readv | libc::SYS_writev => (address, length),
+        libc::SYS_recvmsg | libc::SYS_sendmsg => (memory.u64(address, 16)?, memory.u64(address, 24)?),
+        _ => return Ok(vec![(address, length)]),
+    };
+    if count > libc::UIO_MAXIOV as u64 {
+        return Err(Errno::EINVAL);
+    }
+    (0..count)
+        .map(|index| Ok((memory.u64(vector, 16 * index)?, memory.u64(vector, 16 * index + 8)?)))
+        .collect()
+}
+
+fn first_unwritten(buffers: &[(u64, u64)], mut written: u64) -> Option<(u64, u64)> {
+    for &(address, length) in buffers {
+        if written < length {
+            return Some((address.saturating_add(written), length - written));
+        }
+        written -= length;
+    }
+    None
+}

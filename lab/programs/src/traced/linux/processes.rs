@@ -1,0 +1,202 @@
+//! Follows the threads and processes of a program from their creation to their end.
+//!
+//! The kernel ends threads in an order of its own. The driver therefore waits until a death is complete before it runs another thread.
+use std::{path::Path, rc::Rc};
+
+use nix::{
+    errno::Errno,
+    libc,
+    sys::{ptrace, wait::WaitStatus},
+    unistd::Pid,
+};
+
+use super::{
+    Traced, Tracing,
+    call::{Call, Next, Progress},
+    exec,
+    memory::{Memory, Random},
+    scheduler::{Parked, Wait},
+    unsupported,
+};
+
+pub(super) struct Process {
+    /// The real id, which is also the id of the first thread.
+    pub(super) id: Pid,
+    /// The id that `getpid` returns. Programs seed random numbers with it, so it must be the same in every run.
+    pub(super) alias: i32,
+    pub(super) memory: Rc<Memory>,
+}
+
+#[derive(Clone)]
+pub(super) struct Thread {
+    pub(super) process: Pid,
+    /// Whether the thread is stopped at a call about which the driver has yet to decide.
+    pub(super) is_at_call: bool,
+    /// The calls that the thread is about to make again.
+    pub(super) attempts: Vec<Progress>,
+    /// The number of polls since the thread last waited or printed.
+    pub(super) polls: u64,
+    pub(super) core: Option<usize>,
+}
+
+/// Real ids are below 2²², so an alias never names another process of the machine.
+pub(super) fn first_alias(random: &mut Random) -> i32 {
+    (1 << 22) + (random.draw() >> 35) as i32
+}
+
+impl Traced {
+    pub(super) fn thread(&mut self, thread: Pid) -> nix::Result<&mut Thread> {
+        self.threads.get_mut(&thread).ok_or(Errno::ESRCH)
+    }
+
+    pub(super) fn process(&mut self, id: Pid) -> nix::Result<&mut Process> {
+        self.processes.iter_mut().find(|process| process.id == id).ok_or(Errno::ESRCH)
+    }
+
+    pub(super) fn add_process(&mut self, id: Pid, memory: Memory) {
+        self.processes.push(Process { id, alias: self.next_alias, memory: Rc::new(memory) });
+        self.next_alias += 1;
+    }
+
+    pub(super) fn add_thread(&mut self, thread: Pid, process: Pid) {
+        let state = Thread { process, is_at_call: false, attempts: Vec::new(), polls: 0, core: None };
+        self.threads.insert(thread, state);
+        self.ready.push_back(thread);
+    }
+
+    fn forget_thread(&mut self, thread: Pid) {
+        self.threads.remove(&thread);
+        self.ready.retain(|&other| other != thread);
+        self.parked.retain(|parked| parked.call.thread != thread);
+    }
+
+    /// Waits until the running thread stops, or returns `None` when it has ended.
+    pub(super) fn next_stop(&mut self, thread: Pid) -> Tracing<Option<WaitStatus>> {
+        while self.threads.contains_key(&thread) {
+            match self.next_event()? {
+                // A thread that calls `exec` takes the id of its process.
+                stop @ Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_EXEC)) => return Ok(stop),
+                Some(stop) if stop.pid() == Some(thread) => return Ok(Some(stop)),
+                Some(stop) => self.newborn.extend(stop.pid()),
+                None => {}
+            }
+        }
+        Ok(None)
+    }
+
+    /// Waits until any thread stops or ends. It returns a stop, and records an end.
+    fn next_event(&mut self) -> Tracing<Option<WaitStatus>> {
+        let (thread, how) = match self.group.wait() {
+            Ok(WaitStatus::Exited(thread, code)) => (thread, format!("exited with code {code}")),
+            Ok(WaitStatus::Signaled(thread, signal, _)) => (thread, format!("was killed by {signal}")),
+            // `nix` has no names for these signals, and so cannot pass them on.
+            Err(Errno::EINVAL) => return unsupported("a real-time signal"),
+            stop => return Ok(Some(stop?)),
+        };
+        self.forget_thread(thread);
+        // The kernel reports the first thread of a process last. Now the files are closed, and the parent has its SIGCHLD.
+        if self.process(thread).is_ok() {
+            self.processes.retain(|process| process.id != thread);
+            self.wake_all(&|parked| [Wait::Files, Wait::Child, Wait::Vfork(thread)].contains(&parked.wait));
+            self.signals_sent = true;
+        }
+        if thread == self.group.leader() {
+            self.ending = Some(how);
+        }
+        Ok(None)
+    }
+
+    /// Adopts a new thread or process, and says whether its parent goes on.
+    pub(super) fn after_clone(&mut self, parent: Pid, event: i32) -> Tracing<bool> {
+        let child = Pid::from_raw(ptrace::getevent(parent)? as i32);
+        while !self.newborn.contains(&child) {
+            let stop = self.next_event()?;
+            self.newborn.extend(stop.and_then(|stop| stop.pid()));
+        }
+        self.newborn.retain(|&other| other != child);
+        let call = self.call(parent)?;
+        self.read_clock(&call.memory);
+        if Path::new(&format!("/proc/{}/task/{child}", call.process)).exists() {
+            self.add_thread(child, call.process);
+        } else {
+            self.add_process(child, Memory::open(child, call.memory.stack_end)?);
+            self.add_thread(child, child);
+        }
+        if event == libc::PTRACE_EVENT_VFORK {
+            self.parked.push(Parked { call, wait: Wait::Vfork(child) });
+        }
+        Ok(event != libc::PTRACE_EVENT_VFORK)
+    }
+
+    /// `exec` has ended the other threads of the process, replaced its memory and closed some of its files.
+    pub(super) fn after_exec(&mut self, process: Pid) -> Tracing<()> {
+        for thread in self.threads_of(process) {
+            self.forget_thread(thread);
+        }
+        self.add_thread(process, process);
+        self.process(process)?.memory = Rc::new(exec::prepare(process, &mut self.random)?);
+        self.wake_all(&|parked| [Wait::Files, Wait::Vfork(process)].contains(&parked.wait));
+        Ok(())
+    }
+
+    fn threads_of(&self, process: Pid) -> Vec<Pid> {
+        self.threads.iter().filter(|(_, state)| state.process == process).map(|(&thread, _)| thread).collect()
+    }
+
+    /// Lets one thread end, while its process may go on.
+    pub(super) fn exit_thread(&mut self, call: &Call) -> Tracing<()> {
+        ptrace::cont(call.thread, None)?;
+        if call.thread == call.process {
+            self.forget_thread(call.thread);
+        }
+        while self.next_stop(call.thread)?.is_some() {}
+        if !self.threads.values().any(|state| state.process == call.process) {
+            return self.after_death(call.process);
+        }
+        // The kernel has cleared the word on which `join` waits. Its own wake reaches nobody, because the driver keeps the waiters.
+        self.wake_all(&|Parked { call: waiter, wait }| {
+            let [address, _, expected, ..] = waiter.arguments;
+            *wait == Wait::Futex && waiter.memory.u32(address, 0) != Ok(expected as u32)
+        });
+        Ok(())
+    }
+
+    /// Waits for the rest of a process that is ending.
+    pub(super) fn after_death(&mut self, process: Pid) -> Tracing<()> {
+        while self.process(process).is_ok() {
+            self.next_event()?;
+        }
+        Ok(())
+    }
+
+    /// Waits for the process of a thread that was killed.
+    pub(super) fn await_death(&mut self, thread: Pid) -> Tracing<()> {
+        let process = self.thread(thread).map_or(thread, |state| state.process);
+        self.after_death(process)
+    }
+
+    /// SIGKILL ends stopped threads too. A thread that no longer answers to ptrace is on its way out.
+    pub(super) fn await_killed(&mut self) -> Tracing<()> {
+        for process in self.processes.iter().map(|process| process.id).collect::<Vec<_>>() {
+            if self.threads_of(process).iter().all(|&thread| ptrace::getevent(thread).is_err()) {
+                self.after_death(process)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Handles `wait4` and `waitid`: asks with `WNOHANG`, and parks the thread if no child has ended.
+    pub(super) fn wait_for_child(&mut self, call: &mut Call) -> Tracing<Next> {
+        const NO_HANG: u64 = libc::WNOHANG as u64;
+        const OFFSET_OF_PID_IN_SIGINFO: u64 = 16;
+        let is_wait4 = call.number == libc::SYS_wait4;
+        let (index, info) = (if is_wait4 { 2 } else { 3 }, call.arguments[2]);
+        let options = call.arguments[index];
+        if options & NO_HANG != 0 {
+            return Ok(Next::Poll);
+        }
+        let result = self.execute(call, call.number, call.with(index, options | NO_HANG))?;
+        let waits = result == 0 && (is_wait4 || call.memory.u32(info, OFFSET_OF_PID_IN_SIGINFO)? == 0);
+        Ok(if waits { Next::Park(Wait::Child) } else { Next::Answer(result) })
+    }
+}

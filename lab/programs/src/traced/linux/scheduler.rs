@@ -1,0 +1,200 @@
+//! Runs one thread at a time, in the order in which the threads became ready.
+use std::mem;
+
+use nix::{
+    errno::Errno,
+    libc,
+    sys::{ptrace, signal::Signal, wait::WaitStatus},
+    unistd::Pid,
+};
+
+use super::{
+    Traced, Tracing, Trouble,
+    call::{Call, Next, error},
+    pin::{self, Pin},
+};
+
+/// After this many calls a thread lets the other ready threads go first, because it may be waiting for one of them in a loop.
+const CALLS_IN_A_TURN: u32 = 100;
+/// After this many polls in a row, each further poll takes virtual time. Otherwise no timer could fire while a thread polls.
+const FREE_POLLS: u64 = 100;
+const LONGEST_REST: u64 = 1_000_000;
+
+pub(super) struct Parked {
+    pub(super) call: Call,
+    pub(super) wait: Wait,
+}
+
+/// The event that a parked thread waits for.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Wait {
+    /// The deadline of a sleep.
+    Sleep,
+    /// The end of a pause between two polls.
+    Rest,
+    /// A wake on the futex in the call's first argument.
+    Futex,
+    /// Bytes on stdin.
+    Input,
+    /// A change of any pipe, socket or timer. The thread then tries its call again.
+    Files,
+    /// The end of any process. The thread then tries its call again.
+    Child,
+    /// The `exec` or the end of this child, which borrows the thread's stack until then.
+    Vfork(Pid),
+    /// A signal. The call blocks these signals instead of the usual ones, or accepts these without a handler.
+    Signal { blocked: Option<u64>, accepted: u64 },
+}
+
+impl Traced {
+    pub(super) fn run_until_idle(&mut self) -> Tracing<()> {
+        let now = self.now;
+        self.wake(usize::MAX, true, &|parked| parked.call.progress.deadline.is_some_and(|at| at <= now));
+        self.fire_timers()?;
+        while self.ending.is_none() {
+            // A line that is larger than the pipe goes in piece by piece, while the program reads.
+            if self.streams.feed() {
+                self.wake_all(&|parked| matches!(parked.wait, Wait::Input | Wait::Files));
+            }
+            let Some(thread) = self.interrupt_one().or_else(|| self.ready.pop_front()) else { break };
+            match self.run(thread) {
+                Err(Trouble::Os(Errno::ESRCH)) => self.await_death(thread)?,
+                result => result?,
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn earliest_deadline(&self) -> Option<u64> {
+        let of_threads = self.parked.iter().filter_map(|parked| parked.call.progress.deadline);
+        of_threads.chain(self.timers.iter().filter_map(|timer| timer.deadline())).min()
+    }
+
+    /// Runs a thread until it waits, ends or has had its turn.
+    fn run(&mut self, thread: Pid) -> Tracing<()> {
+        self.group.note_running(thread);
+        let state = self.thread(thread)?;
+        let (process, is_at_call) = (state.process, mem::take(&mut state.is_at_call));
+        let memory = self.process(process)?.memory.clone();
+        self.show_clock(&memory);
+        if is_at_call && !self.decide(thread)? {
+            return Ok(());
+        }
+        let (mut signal, mut calls) = (None, 0);
+        loop {
+            let goes_on = match self.resume(thread, signal.take())? {
+                None => return self.after_death(process),
+                Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_SECCOMP))
+                    if calls == CALLS_IN_A_TURN =>
+                {
+                    self.read_clock(&memory);
+                    self.thread(thread)?.is_at_call = true;
+                    self.ready.push_back(thread);
+                    false
+                }
+                Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_SECCOMP)) => {
+                    calls += 1;
+                    self.decide(thread)?
+                }
+                Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_EXEC)) => {
+                    return self.after_exec(process);
+                }
+                Some(WaitStatus::PtraceEvent(_, _, event)) => self.after_clone(thread, event)?,
+                // Job control is not simulated: only the driver stops and continues threads.
+                Some(WaitStatus::Stopped(
+                    _,
+                    Signal::SIGSTOP | Signal::SIGTSTP | Signal::SIGTTIN | Signal::SIGTTOU,
+                )) => true,
+                Some(WaitStatus::Stopped(_, sent)) => {
+                    signal = Some(sent);
+                    true
+                }
+                Some(_) => true,
+            };
+            if !goes_on {
+                return Ok(());
+            }
+        }
+    }
+
+    fn resume(&mut self, thread: Pid, signal: Option<Signal>) -> Tracing<Option<WaitStatus>> {
+        if let (Some(pin), Some(state)) = (&self.pin, self.threads.get_mut(&thread)) {
+            pin.bring(thread, &mut state.core);
+        }
+        let moves = pin::is_time_to_move() && self.pin.take().is_some();
+        ptrace::cont(thread, signal)?;
+        let stop = self.next_stop(thread);
+        if moves {
+            self.pin = Pin::here();
+        }
+        stop
+    }
+
+    /// Handles the call at which a thread is stopped, and says whether the thread goes on.
+    fn decide(&mut self, thread: Pid) -> Tracing<bool> {
+        let mut call = self.call(thread)?;
+        self.read_clock(&call.memory);
+        if call.number == libc::SYS_exit {
+            return self.exit_thread(&call).map(|()| false);
+        }
+        let next = match self.dispatch(&mut call) {
+            Err(Trouble::Os(errno @ (Errno::EFAULT | Errno::EINVAL))) => Next::Answer(error(errno)),
+            next => next?,
+        };
+        match next {
+            Next::Pass => {}
+            Next::Poll if call.progress.is_cleared => {}
+            Next::Poll => {
+                let state = self.thread(thread)?;
+                state.polls += 1;
+                let polls = state.polls;
+                if polls > FREE_POLLS || call.number == libc::SYS_sched_yield {
+                    call.progress.deadline = Some(self.now.saturating_add(LONGEST_REST.min(polls * 1000)));
+                    call.progress.is_cleared = true;
+                    self.parked.push(Parked { call, wait: Wait::Rest });
+                    return Ok(false);
+                }
+            }
+            Next::Answer(result) => call.answer(result)?,
+            Next::Again => self.repeat(&call)?,
+            Next::Park(wait) => {
+                self.thread(thread)?.polls = 0;
+                self.parked.push(Parked { call, wait });
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Makes at most `most` parked threads ready, the oldest first, and returns their number.
+    pub(super) fn wake(&mut self, most: usize, timed_out: bool, which: &dyn Fn(&Parked) -> bool) -> usize {
+        let (mut woken, mut index) = (0, 0);
+        while woken < most && index < self.parked.len() {
+            if !which(&self.parked[index]) {
+                index += 1;
+                continue;
+            }
+            let Parked { call, wait } = self.parked.remove(index);
+            // These fail only for a thread that was killed, which shows when the thread is to run.
+            match wait {
+                Wait::Futex if timed_out => _ = call.answer(error(Errno::ETIMEDOUT)),
+                Wait::Futex | Wait::Sleep => _ = call.answer(0),
+                Wait::Signal { .. } => _ = call.answer(error(Errno::EAGAIN)),
+                Wait::Rest | Wait::Input | Wait::Files | Wait::Child => _ = self.repeat(&call),
+                Wait::Vfork(_) => {}
+            }
+            self.ready.push_back(call.thread);
+            woken += 1;
+        }
+        woken
+    }
+
+    pub(super) fn wake_all(&mut self, which: &dyn Fn(&Parked) -> bool) {
+        self.wake(usize::MAX, false, which);
+    }
+
+    /// The woken threads run after the current one, so this may be called just before the change.
+    pub(super) fn files_change(&mut self) {
+        self.wake_all(&|parked| parked.wait == Wait::Files);
+    }
+}

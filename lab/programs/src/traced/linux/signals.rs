@@ -1,0 +1,111 @@
+//! Signals between the processes and threads of a program.
+//!
+//! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver does that: after each `kill`
+//! and each end of a process, it looks in `/proc` for a parked thread that has a signal to handle.
+use std::fs;
+
+use nix::{errno::Errno, libc, unistd::Pid};
+
+use super::{
+    Traced, Tracing,
+    call::{Call, Next, error},
+    polls::timeout_argument,
+    scheduler::{Parked, Wait},
+    time::NANOS,
+    timerfd::OFFSET_OF_VALUE,
+    unsupported,
+};
+
+/// The kernel turns this result into `EINTR` or into a restart of the call, as the signal's handler has asked.
+const RESTART_OR_FAIL: i64 = -512;
+
+const fn bit(signal: i32) -> u64 {
+    1 << (signal - 1)
+}
+
+const IGNORED_BY_DEFAULT: u64 =
+    bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
+
+impl Traced {
+    /// Carries out a call whose first argument is a process id, which may have come from `getpid`.
+    pub(super) fn call_with_real_id(&mut self, call: &mut Call) -> Tracing<Next> {
+        let named = self.processes.iter().find(|process| process.alias == call.arguments[0] as i32);
+        let id = named.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
+        Ok(Next::Answer(self.execute(call, call.number, call.with(0, id))?))
+    }
+
+    pub(super) fn send_signal(&mut self, call: &mut Call) -> Tracing<Next> {
+        let next = self.call_with_real_id(call);
+        self.signals_sent = true;
+        self.await_killed()?;
+        next
+    }
+
+    pub(super) fn wait_for_signal(&mut self, call: &mut Call) -> Tracing<Next> {
+        let [set, _, timeout, ..] = call.arguments;
+        let (blocked, accepted) = match call.number {
+            libc::SYS_pause => (None, 0),
+            libc::SYS_rt_sigsuspend => (Some(call.memory.u64(set, 0)?), 0),
+            _ => {
+                call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, false);
+                (None, call.memory.u64(set, 0)?)
+            }
+        };
+        // The signal may be pending already.
+        self.signals_sent = true;
+        Ok(Next::Park(Wait::Signal { blocked, accepted }))
+    }
+
+    /// A timer signal would come in real time, so a program may only switch one off.
+    pub(super) fn set_timer_signal(&mut self, call: &mut Call) -> Tracing<Next> {
+        let setting = call.arguments[if call.number == libc::SYS_setitimer { 1 } else { 2 }];
+        let is_set = match call.number {
+            libc::SYS_alarm => call.arguments[0] as u32 != 0,
+            _ => setting != 0 && call.memory.time(setting.saturating_add(OFFSET_OF_VALUE), NANOS)? != Some(0),
+        };
+        if is_set { unsupported("a timer signal") } else { Ok(Next::Pass) }
+    }
+
+    /// Ends the wait of one thread that has a signal to handle. That thread must run next, before another one takes the signal.
+    pub(super) fn interrupt_one(&mut self) -> Option<Pid> {
+        if !self.signals_sent {
+            return None;
+        }
+        let Some(index) = self.parked.iter().position(|parked| has_signal(parked) == Some(true)) else {
+            self.signals_sent = false;
+            // A signalfd may be readable now, and `ppoll` may unblock a signal.
+            self.files_change();
+            return None;
+        };
+        let Parked { call, wait } = self.parked.remove(index);
+        // An answer fails only for a thread that was killed, which shows when the thread is to run.
+        let _ = match wait {
+            // The thread is still before its call, so the kernel itself finds the signal and interrupts the call.
+            Wait::Input | Wait::Signal { .. } => Ok(()),
+            Wait::Sleep => self.write_rest_of_sleep(&call).and(call.answer(error(Errno::EINTR))),
+            _ if wait == Wait::Futex || timeout_argument(call.number).is_some() => {
+                call.answer(error(Errno::EINTR))
+            }
+            _ if call.progress.written > 0 => call.answer(call.progress.written as i64),
+            _ => call.answer(RESTART_OR_FAIL),
+        };
+        Some(call.thread)
+    }
+}
+
+fn has_signal(parked: &Parked) -> Option<bool> {
+    let (blocked, accepted) = match parked.wait {
+        Wait::Rest | Wait::Vfork(_) => return None,
+        Wait::Signal { blocked, accepted } => (blocked, accepted),
+        _ => (None, 0),
+    };
+    let status = fs::read(format!("/proc/{}/status", parked.call.thread)).ok()?;
+    let status = String::from_utf8_lossy(&status);
+    let set =
+        |name| u64::from_str_radix(status.lines().find_map(|line| line.strip_prefix(name))?.trim(), 16).ok();
+    let pending = set("SigPnd:")? | set("ShdPnd:")?;
+    // The kernel queues even ignored signals for a traced thread.
+    let ignored = set("SigIgn:")? | (IGNORED_BY_DEFAULT & !set("SigCgt:")?);
+    let blocked = blocked.or(set("SigBlk:"))?;
+    Some(pending & (accepted | !(blocked | ignored)) != 0)
+}

@@ -1,0 +1,163 @@
+//! The program's stdin, stdout and stderr. All three are pipes, as under Maelstrom, but bytes pass only through the first.
+use std::{
+    collections::VecDeque,
+    fs::{File, Metadata},
+    io::{self, PipeReader, PipeWriter, Write},
+    os::{
+        fd::{AsFd, OwnedFd},
+        unix::fs::MetadataExt,
+    },
+    path::Path,
+    process::Stdio,
+};
+
+use nix::{
+    fcntl::{FcntlArg, OFlag, fcntl},
+    poll::{PollFd, PollFlags, poll},
+};
+
+use super::{Tracing, Trouble};
+use crate::{MOST_BYTES, MOST_LINES, Stopped};
+
+/// A log grows to this size. Of the rest of stderr, only the last [`END_OF_LOG`] bytes are kept.
+const LONGEST_LOG: u64 = 32 << 20;
+const END_OF_LOG: usize = 16 << 10;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Stream {
+    Input,
+    Output,
+    Errors,
+}
+
+pub(super) struct Streams {
+    /// The reading end of each pipe stays open, so that the program finds stdout and stderr writable.
+    pipes: [(Stream, File, Identity); 3],
+    input: PipeWriter,
+    /// The input that does not fit into the pipe yet.
+    unsent: VecDeque<u8>,
+    /// The output of this step, after the unfinished line of earlier steps.
+    printed: Vec<u8>,
+    lines: usize,
+    log: Option<File>,
+    room_in_log: u64,
+    end_of_log: Vec<u8>,
+}
+
+/// The device and the inode of a file.
+pub(super) type Identity = (u64, u64);
+
+pub(super) fn identity(file: &Metadata) -> Identity {
+    (file.dev(), file.ino())
+}
+
+/// Returns the events that a file has now, among `events` and errors.
+pub(super) fn events_of(file: &impl AsFd, events: PollFlags) -> PollFlags {
+    let mut files = [PollFd::new(file.as_fd(), events)];
+    while poll(&mut files, 0u8) == Err(nix::errno::Errno::EINTR) {}
+    files[0].revents().unwrap_or(PollFlags::empty())
+}
+
+impl Streams {
+    /// Also returns the program's ends of the pipes.
+    pub(super) fn new(log: Option<&Path>) -> io::Result<(Streams, [Stdio; 3])> {
+        let (stdin, stdout, stderr) = (io::pipe()?, io::pipe()?, io::pipe()?);
+        fcntl(&stdin.1, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
+        let ends = [stdin.0.try_clone()?.into(), stdout.1.into(), stderr.1.into()];
+        let keep = |stream, reader: PipeReader| {
+            let file = File::from(OwnedFd::from(reader));
+            file.metadata().map(|metadata| (stream, file, identity(&metadata)))
+        };
+        let log = log.map(|path| File::options().create(true).append(true).open(path)).transpose()?;
+        let logged = log.as_ref().map(File::metadata).transpose()?.map_or(0, |log| log.len());
+        let streams = Streams {
+            pipes: [
+                keep(Stream::Input, stdin.0)?,
+                keep(Stream::Output, stdout.0)?,
+                keep(Stream::Errors, stderr.0)?,
+            ],
+            input: stdin.1,
+            unsent: VecDeque::new(),
+            printed: Vec::new(),
+            lines: 0,
+            log,
+            room_in_log: LONGEST_LOG.saturating_sub(logged),
+            end_of_log: Vec::new(),
+        };
+        Ok((streams, ends))
+    }
+
+    pub(super) fn identify(&self, file: &Metadata) -> Option<Stream> {
+        self.pipes.iter().find(|(_, _, pipe)| *pipe == identity(file)).map(|(stream, ..)| *stream)
+    }
+
+    pub(super) fn queue(&mut self, line: &str) {
+        self.unsent.extend(line.as_bytes());
+        self.unsent.push_back(b'\n');
+    }
+
+    /// Moves queued input into the pipe, and says whether any did fit.
+    pub(super) fn feed(&mut self) -> bool {
+        if self.unsent.is_empty() {
+            return false;
+        }
+        let sent = self.input.write(self.unsent.make_contiguous()).unwrap_or(0);
+        self.unsent.drain(..sent);
+        sent > 0
+    }
+
+    pub(super) fn has_input(&self) -> bool {
+        events_of(&self.pipes[0].1, PollFlags::POLLIN).contains(PollFlags::POLLIN)
+    }
+
+    pub(super) fn print(&mut self, stream: Stream, bytes: &[u8]) -> Tracing<()> {
+        if stream == Stream::Errors {
+            self.log(bytes);
+            return Ok(());
+        }
+        self.printed.extend_from_slice(bytes);
+        // Strings find a character faster than a loop over bytes does.
+        self.lines += String::from_utf8_lossy(bytes).matches('\n').count();
+        let floods = self.lines > MOST_LINES || self.printed.len() > MOST_BYTES;
+        if floods { Err(Trouble::Stop(Stopped::Floods)) } else { Ok(()) }
+    }
+
+    pub(super) fn take_lines(&mut self) -> Vec<String> {
+        if std::mem::take(&mut self.lines) == 0 {
+            return Vec::new();
+        }
+        let whole = self.printed.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
+        let lines = String::from_utf8_lossy(&self.printed[..whole]).lines().map(String::from).collect();
+        self.printed.drain(..whole);
+        lines
+    }
+
+    /// A log that cannot be written must not change the run, so errors are ignored.
+    fn log(&mut self, bytes: &[u8]) {
+        let Some(log) = &mut self.log else { return };
+        let (fits, rest) = bytes.split_at(bytes.len().min(self.room_in_log as usize));
+        let _ = log.write_all(fits);
+        self.room_in_log -= fits.len() as u64;
+        self.end_of_log.extend_from_slice(rest);
+        self.end_of_log.drain(..self.end_of_log.len().saturating_sub(END_OF_LOG));
+    }
+
+    /// Appends the end of a stderr that was too long, because the end says why a program failed.
+    pub(super) fn finish_log(&mut self) {
+        let Some(mut log) = self.log.take() else { return };
+        if self.end_of_log.len() == END_OF_LOG {
+            let _ = writeln!(
+                log,
+                "\n[Synod left out a part here: a log keeps {} MiB and its end.]",
+                LONGEST_LOG >> 20
+            );
+        }
+        let _ = log.write_all(&self.end_of_log);
+    }
+}
+
+impl Drop for Streams {
+    fn drop(&mut self) {
+        self.finish_log();
+    }
+}

@@ -1,0 +1,130 @@
+//! The virtual clock, and the calls that read it or wait for it. All clocks of the kernel show this one time.
+use std::time::Duration;
+
+use nix::{errno::Errno, libc};
+
+use super::{
+    Traced, Tracing,
+    call::{Call, Next, error},
+    memory::Memory,
+    scheduler::{Parked, Wait},
+    unsupported,
+};
+
+pub(super) const SECOND: u64 = 1_000_000_000;
+/// A test begins at this time, in November 2023.
+pub(super) const EPOCH: u64 = 1_700_000_000 * SECOND;
+/// The units of the second field of a `timespec` and of a `timeval`.
+pub(super) const NANOS: u64 = 1;
+pub(super) const MICROS: u64 = 1000;
+/// A reading by system call advances the clock by about the real time that its stop takes.
+const READING: u64 = 10 * MICROS;
+
+pub(super) fn from_test(time: Duration) -> u64 {
+    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX).saturating_add(EPOCH)
+}
+
+pub(super) fn to_test(time: u64) -> Duration {
+    Duration::from_nanos(time.saturating_sub(EPOCH))
+}
+
+impl Memory {
+    /// Reads a `timespec` or a `timeval` as nanoseconds. A null pointer means "no limit".
+    pub(super) fn time(&self, address: u64, unit: u64) -> nix::Result<Option<u64>> {
+        if address == 0 {
+            return Ok(None);
+        }
+        let (seconds, fraction) = (self.u64(address, 0)?, self.u64(address, 8)?);
+        if seconds.cast_signed() < 0 || fraction.cast_signed() < 0 {
+            return Err(Errno::EINVAL);
+        }
+        Ok(Some(seconds.saturating_mul(SECOND).saturating_add(fraction.saturating_mul(unit))))
+    }
+
+    pub(super) fn write_time(&self, address: u64, unit: u64, time: u64) -> nix::Result<()> {
+        if address == 0 {
+            return Ok(());
+        }
+        self.write(address, [time / SECOND, time % SECOND / unit].map(u64::to_le_bytes).as_flattened())
+    }
+}
+
+impl Traced {
+    /// Gives the time to a process that is about to run. This and the next method fail only for a dead process, which needs no clock.
+    pub(super) fn show_clock(&self, memory: &Memory) {
+        let _ = memory.write(memory.clock(), &self.now.to_le_bytes());
+    }
+
+    /// Takes the time back from a process, whose readings have advanced it.
+    pub(super) fn read_clock(&mut self, memory: &Memory) {
+        self.now = self.now.max(memory.u64(memory.clock(), 0).unwrap_or(0));
+    }
+
+    /// Turns a timeout into a deadline. Every wait takes some time, so that a loop of waits cannot hold the clock still.
+    pub(super) fn deadline(&self, timeout: Option<u64>, is_absolute: bool) -> Option<u64> {
+        let deadline = timeout?.saturating_add(if is_absolute { 0 } else { self.now });
+        (deadline < u64::MAX).then(|| deadline.max(self.now.saturating_add(MICROS)))
+    }
+
+    pub(super) fn tell_time(&mut self, call: &mut Call) -> Tracing<Next> {
+        self.now = self.now.saturating_add(READING);
+        self.show_clock(&call.memory);
+        let ([first, second, ..], seconds) = (call.arguments, self.now / SECOND);
+        match call.number {
+            libc::SYS_clock_gettime => call.memory.write_time(second, NANOS, self.now)?,
+            libc::SYS_gettimeofday => call.memory.write_time(first, MICROS, self.now)?,
+            _ if first != 0 => call.memory.write(first, &seconds.to_le_bytes())?,
+            _ => {}
+        }
+        Ok(Next::Answer(if call.number == libc::SYS_time { seconds as i64 } else { 0 }))
+    }
+
+    pub(super) fn sleep(&mut self, call: &mut Call) -> Tracing<Next> {
+        let (request, is_absolute, _) = sleep_arguments(call);
+        let timeout = call.memory.time(request, NANOS)?.ok_or(Errno::EFAULT)?;
+        call.progress.deadline = self.deadline(Some(timeout), is_absolute);
+        Ok(Next::Park(Wait::Sleep))
+    }
+
+    /// Tells a sleep that a signal interrupts how much of it is left.
+    pub(super) fn write_rest_of_sleep(&self, call: &Call) -> nix::Result<()> {
+        let (_, is_absolute, rest) = sleep_arguments(call);
+        let left = call.progress.deadline.unwrap_or(u64::MAX).saturating_sub(self.now);
+        if is_absolute { Ok(()) } else { call.memory.write_time(rest, NANOS, left) }
+    }
+
+    /// Every lock, condition variable and channel waits on a futex: "sleep if this word still has this value, until someone wakes it".
+    pub(super) fn futex(&mut self, call: &mut Call) -> Tracing<Next> {
+        let [address, operation, value, timeout, ..] = call.arguments;
+        let is_shared = |operation: u64| operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
+        let most = match operation as i32 & libc::FUTEX_CMD_MASK {
+            command @ (libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) => {
+                if call.memory.u32(address, 0)? != value as u32 {
+                    return Ok(Next::Answer(error(Errno::EAGAIN)));
+                }
+                let is_absolute = command == libc::FUTEX_WAIT_BITSET;
+                call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, is_absolute);
+                return Ok(Next::Park(Wait::Futex));
+            }
+            libc::FUTEX_WAKE => value as u32 as usize,
+            // These choose among the waiters, or move them to another futex. Waking all is correct too, because a waiter checks its word.
+            libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => usize::MAX,
+            command => return unsupported(&format!("futex operation {command}")),
+        };
+        let woken = self.wake(most, false, &|Parked { call: waiter, wait }| {
+            // Memory that `fork` has shared is at the same address in both processes.
+            let is_near =
+                waiter.process == call.process || is_shared(operation) && is_shared(waiter.arguments[1]);
+            *wait == Wait::Futex && waiter.arguments[0] == address && is_near
+        });
+        Ok(Next::Answer(woken as i64))
+    }
+}
+
+/// Returns the address of the requested time, whether that time is absolute, and the address for the remaining time.
+fn sleep_arguments(call: &Call) -> (u64, bool, u64) {
+    match (call.number, call.arguments) {
+        (libc::SYS_nanosleep, [request, rest, ..]) => (request, false, rest),
+        (_, [_, flags, request, rest, ..]) => (request, flags as i32 & libc::TIMER_ABSTIME != 0, rest),
+    }
+}

@@ -1,0 +1,117 @@
+//! Timers that a program reads as files.
+//!
+//! A real timerfd would fire in real time. The program gets a pipe instead, and the driver writes the number of expirations into it. Reads
+//! and polls then need no special case.
+use std::{
+    fs::{self, File},
+    io::{self, Read, Write},
+    os::{
+        fd::{AsRawFd, OwnedFd},
+        unix::fs::OpenOptionsExt,
+    },
+    process,
+};
+
+use nix::{errno::Errno, libc, poll::PollFlags};
+
+use super::{
+    Traced, Tracing,
+    call::{Call, Next},
+    streams::{Identity, events_of, identity},
+    time::NANOS,
+};
+
+pub(super) struct Timer {
+    writer: File,
+    identity: Identity,
+    next: Option<u64>,
+    /// The period, or zero for a timer that fires once.
+    interval: u64,
+}
+
+/// An `itimerspec` holds the interval, and at this offset the time until the next expiration.
+pub(super) const OFFSET_OF_VALUE: u64 = 16;
+
+impl Timer {
+    pub(super) fn deadline(&self) -> Option<u64> {
+        self.next
+    }
+
+    /// The driver keeps no reading end, so the pipe breaks when the program closes the timer.
+    fn is_open(&self) -> bool {
+        !events_of(&self.writer, PollFlags::empty()).contains(PollFlags::POLLERR)
+    }
+
+    fn path(&self) -> String {
+        format!("/proc/{}/fd/{}", process::id(), self.writer.as_raw_fd())
+    }
+
+    /// Empties the pipe, and returns the number of expirations that the program had not read.
+    fn take_unread(&self) -> io::Result<u64> {
+        let mut reader = File::options().read(true).custom_flags(libc::O_NONBLOCK).open(self.path())?;
+        let mut count = [0; 8];
+        Ok(reader.read_exact(&mut count).map_or(0, |()| u64::from_le_bytes(count)))
+    }
+}
+
+impl Traced {
+    pub(super) fn create_timer(&mut self, call: &mut Call) -> Tracing<Next> {
+        self.timers.retain(Timer::is_open);
+        let writer = File::from(OwnedFd::from(io::pipe()?.1));
+        let timer = Timer { identity: identity(&writer.metadata()?), writer, next: None, interval: 0 };
+        // The flags of `timerfd_create` have the values of those of `open`.
+        let flags = call.arguments[1] & (libc::O_NONBLOCK | libc::O_CLOEXEC) as u64;
+        let (arguments, path) = ([call.memory.scratch(), flags, 0, 0, 0, 0], timer.path() + "\0");
+        let file = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
+        self.timers.push(timer);
+        Ok(Next::Answer(file))
+    }
+
+    pub(super) fn set_or_get_timer(&mut self, call: &mut Call) -> Tracing<Next> {
+        let ([file, flags, new, old, ..], memory) = (call.arguments, &call.memory);
+        let Ok(file) = fs::metadata(format!("/proc/{}/fd/{}", call.thread, file as i32)) else {
+            return Ok(Next::Pass);
+        };
+        let index =
+            self.timers.iter().position(|timer| timer.identity == identity(&file)).ok_or(Errno::EINVAL)?;
+        let Timer { next, interval, .. } = self.timers[index];
+        let old = if call.number == libc::SYS_timerfd_gettime { call.arguments[1] } else { old };
+        if call.number == libc::SYS_timerfd_settime {
+            let interval = memory.time(new, NANOS)?.ok_or(Errno::EFAULT)?;
+            let value = memory.time(new + OFFSET_OF_VALUE, NANOS)?.filter(|&value| value != 0);
+            let next = self.deadline(value, flags as i32 & libc::TFD_TIMER_ABSTIME != 0);
+            let timer = &mut self.timers[index];
+            timer.take_unread()?;
+            (timer.next, timer.interval) = (next, interval);
+        }
+        if old != 0 {
+            memory.write_time(old, NANOS, interval)?;
+            memory.write_time(
+                old + OFFSET_OF_VALUE,
+                NANOS,
+                next.map_or(0, |next| next.saturating_sub(self.now).max(1)),
+            )?;
+        }
+        Ok(Next::Answer(0))
+    }
+
+    pub(super) fn fire_timers(&mut self) -> Tracing<()> {
+        let mut has_fired = false;
+        for timer in &mut self.timers {
+            let Some(due) = timer.next.take_if(|next| *next <= self.now) else { continue };
+            if !timer.is_open() {
+                continue;
+            }
+            let count = 1 + (self.now - due).checked_div(timer.interval).unwrap_or(0);
+            timer.next =
+                (timer.interval != 0).then(|| due.saturating_add(count.saturating_mul(timer.interval)));
+            let unread = timer.take_unread()?;
+            timer.writer.write_all(&unread.saturating_add(count).to_le_bytes())?;
+            has_fired = true;
+        }
+        if has_fired {
+            self.files_change();
+        }
+        Ok(())
+    }
+}
