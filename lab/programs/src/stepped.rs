@@ -1,1 +1,106 @@
-//! Programs that say when a step is done.
+//! Programs that say when a step is done. Their timers and durable records are messages to the address `synod`.
+//!
+//! `docs/stepped-mode.md` describes the protocol. [`start`] keeps a program's timers in virtual time. [`Session`] only exchanges lines,
+//! for a caller that chooses the timers itself, such as a model checker.
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Duration,
+};
+
+use serde_json::{Value, json};
+
+use crate::{Launch, MOST_LINES, Output, Program, Stopped};
+
+mod session;
+
+pub use session::{Session, Step, Timer, is_hello, is_snapshot, live_records};
+
+/// A shorter timer would let a program that sets it again and again stop the clock.
+const SHORTEST_TIMER: Duration = Duration::from_millis(1);
+
+/// Starts one life of a stepped program. The program gets [`Launch::records`] with its `init`.
+///
+/// # Errors
+/// The program cannot be started.
+pub fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
+    Ok(Box::new(Stepped {
+        session: Session::start(launch)?,
+        records: Some(live_records(&launch.records)),
+        node: Value::Null,
+        random: launch.seed,
+        due: BTreeMap::new(),
+        timers: HashMap::new(),
+        timers_set: 0,
+    }))
+}
+
+struct Stepped {
+    session: Session,
+    /// The records of earlier lives as a JSON array, until `init` has taken them.
+    records: Option<String>,
+    /// The node's name, from `init`.
+    node: Value,
+    random: u64,
+    /// The timers by their deadlines, and then in the order in which they were set.
+    due: BTreeMap<(Duration, u64), String>,
+    /// The key in `due` of each timer.
+    timers: HashMap<String, (Duration, u64)>,
+    timers_set: u64,
+}
+
+impl Program for Stepped {
+    fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
+        let mut output = Output::default();
+        while let Some(timer) = self.due.first_entry().filter(|timer| timer.key().0 <= now) {
+            let name = timer.remove();
+            self.timers.remove(&name);
+            let expiry = json!({"src": "synod", "dest": self.node, "body": {"type": "timer", "name": name}});
+            self.deliver(now, &expiry.to_string(), &mut output)?;
+        }
+        if let Some(line) = line {
+            self.deliver(now, line, &mut output)?;
+        }
+        output.wake = self.due.first_key_value().map(|((deadline, _), _)| *deadline);
+        Ok(output)
+    }
+}
+
+impl Stepped {
+    fn deliver(&mut self, now: Duration, line: &str, output: &mut Output) -> Result<(), Stopped> {
+        let mut extra = format!("\"now\":{}", now.as_nanos());
+        if self.records.is_some()
+            && let Ok(message) = serde_json::from_str::<Value>(line)
+            && message["body"]["type"] == "init"
+            && let Some(records) = self.records.take()
+        {
+            self.node = message["dest"].clone();
+            // A seed of 53 bits is exact in languages that read every number as a float.
+            extra += &format!(",\"seed\":{},\"records\":{records}", self.draw() >> 11);
+        }
+        let step = self.session.exchange(line, &extra)?;
+        output.lines.extend(step.lines);
+        output.records.extend(step.records);
+        for Timer { name, delay } in step.timers {
+            if let Some(key) = self.timers.remove(&name) {
+                self.due.remove(&key);
+            }
+            if let Some((least, most)) = delay {
+                let choices = (most - least).as_nanos() as u64 + 1;
+                let delay = least + Duration::from_nanos(self.draw() % choices);
+                let key = (now + delay.max(SHORTEST_TIMER), self.timers_set);
+                self.timers_set += 1;
+                self.due.insert(key, name.clone());
+                self.timers.insert(name, key);
+            }
+        }
+        if output.lines.len() > MOST_LINES { Err(Stopped::Floods) } else { Ok(()) }
+    }
+
+    /// Draws the next number of SplitMix64.
+    fn draw(&mut self) -> u64 {
+        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.random ^ (self.random >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ (mixed >> 31)
+    }
+}

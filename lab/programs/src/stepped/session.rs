@@ -1,0 +1,157 @@
+//! The lines of the stepped protocol: one input goes in, and everything up to `done` comes out.
+use std::{
+    sync::mpsc::{self, Receiver, RecvTimeoutError},
+    time::{Duration, Instant},
+};
+
+use serde_json::Value;
+
+use crate::{
+    Launch, MOST_BYTES, MOST_LINES, Stopped,
+    real::{Printed, Process},
+};
+
+/// A record that starts with this text holds a snapshot, which replaces all records before it.
+const SNAPSHOT: &str = "{\"synod_snapshot\":";
+/// The longest timer is about 30 years, so its nanoseconds fit into 64 bits.
+const MOST_MS: f64 = 1e12;
+
+/// A running program that speaks the stepped protocol.
+#[derive(Debug)]
+pub struct Session {
+    // The receiver is dropped first, which frees a reader that waits for room.
+    printed: Receiver<Printed>,
+    process: Process,
+    step_timeout: Duration,
+    has_greeted: bool,
+}
+
+/// What a program printed for one input.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Step {
+    /// The lines that are not addressed to `synod`.
+    pub lines: Vec<String>,
+    /// The timers that it set or cancelled, in order.
+    pub timers: Vec<Timer>,
+    /// Its new records and snapshots, as JSON.
+    pub records: Vec<String>,
+    /// The body of its `done`.
+    pub done: Value,
+}
+
+/// A timer that a program set or cancelled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Timer {
+    /// The program's name for the timer.
+    pub name: String,
+    /// The least and the most delay. A cancelled timer has none.
+    pub delay: Option<(Duration, Duration)>,
+}
+
+impl Session {
+    /// Starts the program.
+    ///
+    /// # Errors
+    /// The program cannot be started.
+    pub fn start(launch: &Launch) -> Result<Session, Stopped> {
+        let mut launch = launch.clone();
+        // Without a fixed hash seed, Python orders a set of strings differently in each process.
+        let variables = [("SYNOD_MAELSTROM", "1"), ("PYTHONHASHSEED", "0")];
+        launch.environment.extend(variables.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let (sender, printed) = mpsc::sync_channel(256);
+        let process = Process::start(&launch, Box::new(move |next| sender.send(next).is_ok()))?;
+        Ok(Session { printed, process, step_timeout: launch.step_timeout, has_greeted: false })
+    }
+
+    /// Hands the program `message`, which is a JSON object, with the key `"synod":{EXTRA}` added. Waits for its `done`.
+    ///
+    /// # Errors
+    /// The program ends, takes too long, floods its output or breaks the protocol.
+    pub fn exchange(&mut self, message: &str, extra: &str) -> Result<Step, Stopped> {
+        let message = message.trim_end();
+        let open = message.strip_suffix('}').unwrap_or(message);
+        self.process.send(&format!("{open},\"synod\":{{{extra}}}}}"));
+        let (began, mut step, mut bytes) = (Instant::now(), Step::default(), 0);
+        for _ in 0..MOST_LINES {
+            let line = match self.printed.recv_timeout(self.step_timeout.saturating_sub(began.elapsed())) {
+                Ok(Printed::Line(line)) if bytes + line.len() <= MOST_BYTES => line,
+                Ok(Printed::Line(_) | Printed::Flood) => break,
+                Ok(Printed::End) | Err(RecvTimeoutError::Disconnected) => return Err(self.process.ending()),
+                Err(RecvTimeoutError::Timeout) => return Err(Stopped::Spins(self.step_timeout)),
+            };
+            bytes += line.len();
+            if !self.has_greeted {
+                if !is_hello(&line) {
+                    let why = "is not the `hello` with which a stepped program begins".into();
+                    return Err(Stopped::BadLine { line, why });
+                }
+                self.has_greeted = true;
+            } else if let Some(body) = body_for_synod(&line) {
+                if body["type"] == "done" {
+                    step.done = body;
+                    return Ok(step);
+                }
+                step.add(&body).map_err(|why| Stopped::BadLine { line, why: why.into() })?;
+            } else {
+                step.lines.push(line);
+            }
+        }
+        Err(Stopped::Floods)
+    }
+}
+
+impl Step {
+    fn add(&mut self, body: &Value) -> Result<(), &'static str> {
+        let name = || body["name"].as_str().map(str::to_owned).ok_or("has no string `name`");
+        let value = || body.get("value").map(Value::to_string).ok_or("has no `value`");
+        match body["type"].as_str().unwrap_or_default() {
+            "set_timer" => {
+                let delay = |ms: &Value| {
+                    let ms = ms.as_f64().filter(|ms| (0.0..=MOST_MS).contains(ms))?;
+                    Some(Duration::from_nanos((ms * 1e6).round() as u64))
+                };
+                let least = &body["min_ms"];
+                let range = delay(least).zip(delay(body.get("max_ms").unwrap_or(least)));
+                let range = range.filter(|(least, most)| least <= most);
+                let range = range.ok_or("does not have 0 <= `min_ms` <= `max_ms` <= 1e12")?;
+                self.timers.push(Timer { name: name()?, delay: Some(range) });
+            }
+            "cancel_timer" => self.timers.push(Timer { name: name()?, delay: None }),
+            "record" => match value()? {
+                record if is_snapshot(&record) => return Err("records the reserved key `synod_snapshot`"),
+                record => self.records.push(record),
+            },
+            "snapshot" => self.records.push(format!("{SNAPSHOT}{}}}", value()?)),
+            _ => return Err("sends `synod` none of set_timer, cancel_timer, record, snapshot and done"),
+        }
+        Ok(())
+    }
+}
+
+/// Whether a program announces the stepped mode with this line.
+pub fn is_hello(line: &str) -> bool {
+    body_for_synod(line).is_some_and(|body| body["type"] == "hello")
+}
+
+/// Whether this record replaces all earlier ones, which the caller may then drop.
+pub fn is_snapshot(record: &str) -> bool {
+    record.starts_with(SNAPSHOT)
+}
+
+/// The JSON array that a program gets with `init`: its last snapshot, if it has one, and the records after that.
+pub fn live_records(records: &[String]) -> String {
+    let live = &records[records.iter().rposition(|record| is_snapshot(record)).unwrap_or(0)..];
+    let values = live.iter().map(|record| {
+        record.strip_prefix(SNAPSHOT).and_then(|rest| rest.strip_suffix('}')).unwrap_or(record)
+    });
+    format!("[{}]", values.collect::<Vec<_>>().join(","))
+}
+
+fn body_for_synod(line: &str) -> Option<Value> {
+    // The caller parses all other lines, so the search spares them a second parse.
+    if !line.contains("\"synod\"") {
+        return None;
+    }
+    let mut message = serde_json::from_str::<Value>(line).ok()?;
+    (message["dest"] == "synod").then(|| message["body"].take())
+}

@@ -1,0 +1,3 @@
+//! The drivers, tried on small programs.
+#[cfg(unix)]
+mod stepped;

@@ -1,0 +1,123 @@
+//! The stepped driver, tried on shell scripts.
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use synod_programs::{Launch, Output, Program, Stopped, stepped};
+
+const HELLO: &str = r#"tell() { echo "{\"dest\":\"synod\",\"body\":{$1}}"; }; tell '"type":"hello"'"#;
+const INIT: &str = r#"{"src":"c0","dest":"n1","body":{"type":"init"}}"#;
+
+fn ms(ms: u64) -> Duration {
+    Duration::from_millis(ms)
+}
+
+fn launch(script: &str) -> Launch {
+    Launch {
+        command: vec!["sh".into(), "-c".into(), script.into()],
+        environment: Vec::new(),
+        seed: 1,
+        stderr: None,
+        records: Vec::new(),
+        step_timeout: Duration::from_secs(60),
+    }
+}
+
+/// A program that prints each input, and sends these bodies to `synod` in its first step.
+fn mirror(bodies: &[&str]) -> Launch {
+    let first = bodies.iter().map(|body| format!("tell '{body}'; ")).collect::<String>();
+    launch(&format!(
+        r#"{HELLO}; {first} while read -r line; do printf '%s\n' "$line"; tell '"type":"done"'; done"#
+    ))
+}
+
+fn init(launch: &Launch) -> Result<(Box<dyn Program>, Output), Stopped> {
+    let mut program = stepped::start(launch)?;
+    let output = program.step(ms(5), Some(INIT))?;
+    Ok((program, output))
+}
+
+fn inputs(output: &Output) -> Vec<Value> {
+    output.lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+fn complaint(launch: &Launch) -> String {
+    init(launch).err().expect("the driver stops the program").to_string()
+}
+
+#[test]
+fn timers_expire_in_order_unless_they_are_replaced_or_cancelled() {
+    let (mut program, output) = init(&mirror(&[
+        r#""type":"set_timer","name":"replaced","min_ms":1"#,
+        r#""type":"set_timer","name":"cancelled","min_ms":2"#,
+        r#""type":"set_timer","name":"z","min_ms":10"#,
+        r#""type":"set_timer","name":"a","min_ms":10"#,
+        r#""type":"set_timer","name":"replaced","min_ms":30"#,
+        r#""type":"cancel_timer","name":"cancelled""#,
+    ]))
+    .unwrap();
+    assert_eq!(output.wake, Some(ms(15)));
+    let output = program.step(ms(15), None).unwrap();
+    let expiry = |name| json!({"src": "synod", "dest": "n1", "body": {"type": "timer", "name": name}, "synod": {"now": 15_000_000}});
+    assert_eq!((inputs(&output), output.wake), (vec![expiry("z"), expiry("a")], Some(ms(35))));
+    let output = program.step(ms(40), Some(r#"{"src":"c1","dest":"n1","body":{"type":"read"}}"#)).unwrap();
+    let inputs = inputs(&output);
+    assert_eq!((&inputs[0]["body"]["name"], &inputs[1]["src"]), (&json!("replaced"), &json!("c1")));
+    assert_eq!(output.wake, None);
+}
+
+#[test]
+fn a_timer_of_no_delay_lets_the_clock_advance() {
+    let (_, output) = init(&mirror(&[r#""type":"set_timer","name":"a","min_ms":0"#])).unwrap();
+    assert_eq!(output.wake, Some(ms(6)));
+}
+
+#[test]
+fn the_seed_decides_delays_and_random_numbers() {
+    let draws = |seed| {
+        let timer = r#""type":"set_timer","name":"a","min_ms":100,"max_ms":200"#;
+        let (_, output) = init(&Launch { seed, ..mirror(&[timer]) }).unwrap();
+        assert!((ms(105)..=ms(205)).contains(&output.wake.unwrap()));
+        (output.wake, inputs(&output)[0]["synod"]["seed"].as_u64().unwrap())
+    };
+    let (first, other) = (draws(1), draws(2));
+    assert_eq!(first, draws(1));
+    assert!(first.0 != other.0 && first.1 != other.1);
+}
+
+#[test]
+fn the_next_life_gets_the_records_since_the_last_snapshot() {
+    let next_life = |bodies: &[&str]| {
+        let records = init(&mirror(bodies)).unwrap().1.records;
+        inputs(&init(&Launch { records, ..mirror(&[]) }).unwrap().1)[0]["synod"]["records"].clone()
+    };
+    let (one, two) = (r#""type":"record","value":1"#, r#""type":"record","value":{"a":null}"#);
+    assert_eq!(next_life(&[]), json!([]));
+    assert_eq!(next_life(&[one, two]), json!([1, {"a": null}]));
+    let snapshot = r#""type":"snapshot","value":{"b":[2]}"#;
+    assert_eq!(next_life(&[snapshot, one, snapshot, two]), json!([{"b": [2]}, {"a": null}]));
+}
+
+#[test]
+fn a_line_that_breaks_the_protocol_is_quoted_with_the_reason() {
+    for (body, why) in [
+        (r#""type":"set_timer","min_ms":1"#, "has no string `name`"),
+        (r#""type":"set_timer","name":"a""#, "`min_ms`"),
+        (r#""type":"set_timer","name":"a","min_ms":2,"max_ms":1"#, "`min_ms`"),
+        (r#""type":"set_timer","name":"a","min_ms":1e300"#, "`min_ms`"),
+        (r#""type":"record""#, "has no `value`"),
+        (r#""type":"record","value":{"synod_snapshot":1}"#, "reserved"),
+        (r#""type":"sleep""#, "none of set_timer"),
+    ] {
+        let complaint = complaint(&mirror(&[body]));
+        assert!(complaint.contains(why) && complaint.contains(body), "{complaint}");
+    }
+    assert!(complaint(&launch("cat")).contains("is not the `hello`"));
+}
+
+#[test]
+fn a_program_that_exits_floods_or_never_says_done_is_stopped() {
+    assert_eq!(complaint(&launch(&format!("{HELLO}; exit 3"))), "exited with code 3");
+    assert!(complaint(&launch(&format!("{HELLO}; yes"))).starts_with("printed more than"));
+    let silent = Launch { step_timeout: ms(50), ..launch(&format!("{HELLO}; cat")) };
+    assert!(complaint(&silent).starts_with("was still busy"));
+}
