@@ -1,0 +1,3 @@
+module synod/node
+
+go 1.23
