@@ -46,7 +46,12 @@ impl Reading {
         let line = self.lines;
         let Some((_, recording)) = &mut self.begun else {
             let header = Reader::new(text)?.header().clone();
-            let recording = Recording::new(header.nodes);
+            let mut recording = Recording::new(header.nodes);
+            // The nodes of `synod maelstrom` have names of their own.
+            let names = header.config["node_names"].as_array().into_iter().flatten();
+            for (lane, name) in recording.lanes.iter_mut().zip(names.filter_map(|name| name.as_str())) {
+                name.clone_into(lane);
+            }
             self.interpreter = self.find_interpreter.and_then(|find| find(&header));
             self.begun = Some((header, recording));
             return Ok(());

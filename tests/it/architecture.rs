@@ -116,6 +116,18 @@ const RULES: &[Rule] = &[
     // Tools.
     rule("film", &["protocol", "telemetry"], ANY, "it draws a trace file, and knows no algorithm"),
     rule("mapreduce-files", &["protocol", "mapreduce"], ANY, "it is a harness for this one algorithm"),
+    rule(
+        "programs",
+        &[],
+        &["nix", "seccompiler", "serde_json"],
+        "it runs any program, and knows no workload",
+    ),
+    rule(
+        "maelstrom",
+        &["protocol", "programs", "linearizability", "model-check", "telemetry", "film"],
+        ANY,
+        "its nodes are other programs, so it builds without any algorithm",
+    ),
     rule("teaching-pointer", &[], &[], "a course lab's given code depends on it, and must build quickly"),
     rule("teaching", &[], ANY, "it reads source text and starts Cargo, and so builds in seconds"),
     rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),

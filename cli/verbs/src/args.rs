@@ -70,6 +70,9 @@ pub(crate) enum Verb {
     #[cfg(feature = "algorithms")]
     #[command(name = "mapreduce")]
     MapReduce(MapReduceArgs),
+    /// Test nodes in any language by Maelstrom's protocol, in virtual time
+    #[cfg(feature = "algorithms")]
+    Maelstrom(synod_maelstrom::command::MaelstromArgs),
     /// Start, test and grade the course labs (programming exercises)
     #[cfg(feature = "algorithms")]
     Lab(crate::verbs::lab::LabArgs),

@@ -44,6 +44,9 @@ use failure::Failure;
 
 /// Reads the command line, and carries it out with these algorithms. Exits as `synod` does: `synod --help` has the codes.
 pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
+    // `synod maelstrom` starts each traced node through this program.
+    #[cfg(feature = "algorithms")]
+    synod_maelstrom::programs::traced::launch_if_asked();
     // `synod mapreduce` has workers that are processes of this program.
     #[cfg(feature = "algorithms")]
     synod_mapreduce_files::work_if_asked(synod_mapreduce_files::JOBS);
@@ -60,12 +63,21 @@ pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
         Some(why) => drop(writeln!(io::stderr(), "error: what was found cannot be printed: {why}")),
         None => tell(panic),
     }));
-    let exit = panic::catch_unwind(carry_out).unwrap_or_else(|payload| match unprintable(&*payload) {
-        Some(_) => Exit::Environment,
+    panic::catch_unwind(exit_code).unwrap_or_else(|payload| match unprintable(&*payload) {
+        Some(_) => Exit::Environment.into(),
         // A defect of ours; its message was printed by then.
-        None => Exit::Internal,
-    });
-    exit.into()
+        None => Exit::Internal.into(),
+    })
+}
+
+fn exit_code() -> ExitCode {
+    // This subcommand has Maelstrom's exit codes, also for usage errors, so it reads its own options.
+    #[cfg(feature = "algorithms")]
+    if env::args_os().nth(1).is_some_and(|word| word == "maelstrom") {
+        let words = env::args_os().skip(2).collect();
+        return synod_maelstrom::command::main(&format!("{} maelstrom", program()), words).into();
+    }
+    carry_out().into()
 }
 
 /// The reason if `println!` could not print, for instance to a full disk. It can only panic then, which is no defect of this
@@ -123,6 +135,8 @@ fn carry_out() -> Exit {
         Verb::Compare(args) => compare::compare(&args),
         #[cfg(feature = "algorithms")]
         Verb::MapReduce(args) => verbs::mapreduce::mapreduce(&args),
+        #[cfg(feature = "algorithms")]
+        Verb::Maelstrom(_) => Err(Failure::usage(anyhow::anyhow!("`maelstrom` must be the first word"))),
         #[cfg(feature = "algorithms")]
         Verb::Lab(args) => verbs::lab::lab(&args),
         #[cfg(feature = "nodes")]

@@ -189,7 +189,7 @@ function clientRows({ steps, packets, nodes, lanes, calls: asked }) {
 
 // Faults that last, from their announcement to the one of their end. The others are moments, and end where they begin.
 function faults(film) {
-  const { steps, names, nodes } = film;
+  const { steps, names } = film;
   const found = [], open = new Map();
   const close = (text, step) => {
     for (const fault of open.get(text) ?? []) fault.end = step;
@@ -210,7 +210,7 @@ function faults(film) {
       continue;
     }
     if (/ healed( too)?$/.test(text)) closeAll(step);
-    const cutOff = / healed$/.test(text) ? others(text, nodes) : sides(text);
+    const cutOff = / healed$/.test(text) ? others(text, film) : sides(text, film);
     const isCut = cutOff.size > 0 || /^(flapping: )?(cut|one-way cut|ring of majorities) /.test(text);
     const fault = { start: step, end: isCut ? steps.count - 1 : step, text, isCut, sides: cutOff };
     found.push(fault);
@@ -229,20 +229,20 @@ function cutByHand({ steps }, [start, end, nodes]) {
   return { start: Math.max(0, start), end: end ?? steps.count - 1, isOpen: end === null, text, isCut: true, sides: sidesOfCut };
 }
 
-const nodesIn = (text) => [...text.matchAll(/\bn(\d+)\b/g)].map(([, node]) => Number(node) - 1);
+const nodesIn = (text, { lanes, nodes }) => (text.match(/[\w-]+/g) ?? []).map((word) => lanes.indexOf(word)).filter((lane) => lane >= 0 && lane < nodes);
 
 // The side of a cut on which each node is: "cut n1 n5 | n2 n4, bridged by n3".
-function sides(text) {
+function sides(text, film) {
   const groups = text.split(/, bridged by/)[0].split(/\||->/);
   if (groups.length !== 2 || !/\bcut /.test(text)) return new Map();
   const names = text.includes('->') ? [`not heard by ${groups[1].trim()}`, `does not hear ${groups[0].replace(/.*cut /, '').trim()}`] : ['side A', 'side B'];
-  return new Map(groups.flatMap((group, place) => nodesIn(group).map((node) => [node, names[place]])));
+  return new Map(groups.flatMap((group, place) => nodesIn(group, film).map((node) => [node, names[place]])));
 }
 
 // The nodes that stay cut off where only some are healed: "liveness phase: n1 n3 n4 healed".
-function others(text, nodes) {
-  const healed = nodesIn(text);
-  return new Map(Array.from({ length: healed.length ? nodes : 0 }, (_, node) => [node, 'cut off']).filter(([node]) => !healed.includes(node)));
+function others(text, film) {
+  const healed = nodesIn(text, film);
+  return new Map(Array.from({ length: healed.length ? film.nodes : 0 }, (_, node) => [node, 'cut off']).filter(([node]) => !healed.includes(node)));
 }
 
 // The state of a node after a step, as the place of a view: -1 if it is down.

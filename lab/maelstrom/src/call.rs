@@ -1,0 +1,91 @@
+//! What clients saw.
+use std::{fmt, sync::Arc, time::Duration};
+
+use serde_json::Value;
+
+use crate::message::brief;
+
+/// One request of a client, with its reply. Times are strictly increasing over a run, so they also give the order of events.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Call {
+    /// The logical client. A client whose call has an unknown outcome continues under a new number.
+    pub process: u64,
+    /// The index of the node that was asked.
+    pub node: usize,
+    /// The name of that node.
+    pub node_name: String,
+    /// The body of the request, without `msg_id`.
+    pub request: Value,
+    /// The body of the reply as JSON, unless the call timed out.
+    pub reply: Option<Arc<str>>,
+    /// How the call ended.
+    pub outcome: Outcome,
+    /// The time of the request.
+    pub began: Duration,
+    /// The time of the reply or the timeout.
+    pub ended: Duration,
+    /// Whether the call belongs to the reads at the end, after all faults were healed.
+    pub is_final: bool,
+}
+
+/// How a call ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Outcome {
+    /// The reply is no error.
+    Ok,
+    /// The reply is an error with this code, which says that the request did not take effect.
+    Failed(u64),
+    /// The call timed out, or its error leaves open whether it took effect.
+    Unknown,
+}
+
+impl Outcome {
+    /// Returns the outcome that a reply stands for.
+    pub fn of(reply: &str) -> Outcome {
+        let head = crate::message::Head::of(reply);
+        match head.code.as_u64() {
+            _ if head.kind != "error" => Outcome::Ok,
+            Some(code @ (1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30)) => Outcome::Failed(code),
+            _ => Outcome::Unknown,
+        }
+    }
+}
+
+impl Call {
+    /// Returns the type of the request.
+    pub fn kind(&self) -> &str {
+        self.request["type"].as_str().unwrap_or_default()
+    }
+
+    /// Says whether the call has this type and succeeded.
+    pub fn is_ok(&self, kind: &str) -> bool {
+        self.outcome == Outcome::Ok && self.kind() == kind
+    }
+
+    /// Says whether the node served the call. A missing key and a failed comparison are answers, too.
+    pub fn is_served(&self) -> bool {
+        matches!(self.outcome, Outcome::Ok | Outcome::Failed(20..=22))
+    }
+
+    /// Parses the reply, or returns null. Replies are kept as text, because those of sets grow with the run.
+    pub fn body(&self) -> Value {
+        self.reply.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
+    }
+}
+
+/// Prints a body as its type and its other fields: `cas {"from":1,"key":0,"to":2}`.
+pub(crate) fn in_brief(body: &Value) -> String {
+    let mut fields = body.as_object().cloned().unwrap_or_default();
+    let kind = fields.remove("type").unwrap_or_default();
+    fields.retain(|name, _| name != "msg_id" && name != "in_reply_to");
+    let kind = kind.as_str().unwrap_or("(no type)");
+    brief(&if fields.is_empty() { kind.to_owned() } else { format!("{kind} {}", Value::from(fields)) })
+}
+
+impl fmt::Display for Call {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let reply = if self.reply.is_some() { in_brief(&self.body()) } else { "timeout".into() };
+        let (began, ended) = (self.began.as_secs_f64(), self.ended.as_secs_f64());
+        write!(f, "{began:7.3} to {ended:.3} s  {}: {} → {reply}", self.node_name, in_brief(&self.request))
+    }
+}

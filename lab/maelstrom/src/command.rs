@@ -1,0 +1,165 @@
+//! `synod maelstrom`: the command line, which is Maelstrom's with a few more options.
+mod options;
+
+use std::{
+    ffi::OsString,
+    fs,
+    io::{IsTerminal, Write, stderr},
+    path::{Path, PathBuf},
+};
+
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+
+pub use self::options::ProgramArgs;
+use self::options::TestArgs;
+use crate::{Plan, Test, Verdict, files};
+
+/// Test nodes in any language by Maelstrom's protocol
+#[derive(Debug, Parser)]
+pub struct MaelstromArgs {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Run a workload against a program, with fault injection, and check the history
+    Test(TestArgs),
+}
+
+/// Why a command has no verdict.
+#[derive(Debug)]
+enum Error {
+    /// The command line makes no sense.
+    Usage(String),
+    /// A file cannot be written, or the mode does not work here.
+    Environment(String),
+}
+
+/// The exit codes that differ from the other subcommands' are Maelstrom's, so that scripts written for it keep working.
+const USAGE: u8 = 254;
+const FAILED: u8 = 255;
+
+/// Carries out the words that follow `program`, which is like `synod maelstrom`, and returns the exit code.
+pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
+    if let Some(note) = mend_dashes(&mut words) {
+        eprintln!("note: {note}");
+    }
+    let command = MaelstromArgs::command().bin_name(program).no_binary_name(true);
+    let parsed =
+        command.try_get_matches_from(&words).and_then(|matches| MaelstromArgs::from_arg_matches(&matches));
+    let result = match parsed.map(|args| args.command) {
+        Ok(Command::Test(args)) => test(&args, &|more| again(program, &words, more)),
+        Err(error) => {
+            let _ = error.print();
+            return if error.use_stderr() { USAGE } else { 0 };
+        }
+    };
+    let (why, code) = match result {
+        Ok(Verdict::Valid) => return 0,
+        Ok(Verdict::Invalid) => return 1,
+        Ok(Verdict::Unknown) => return 2,
+        Ok(Verdict::Broken) => return FAILED,
+        Err(Error::Usage(why)) => (why, USAGE),
+        Err(Error::Environment(why)) => (why, FAILED),
+    };
+    eprintln!("error: {why}");
+    code
+}
+
+/// Returns the command line with other options in place of those that choose the run.
+fn again(program: &str, words: &[OsString], more: &[&str]) -> String {
+    let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+    let (options, arguments) =
+        words.split_at(words.iter().position(|word| word == "--").unwrap_or(words.len()));
+    let (mut kept, mut options) = (Vec::new(), options.iter().map(AsRef::<str>::as_ref));
+    while let Some(option) = options.next() {
+        let (name, has_value) = option.split_once('=').map_or((option, false), |(name, _)| (name, true));
+        if !["--seed", "--test-count", "--replay"].contains(&name) {
+            kept.push(option);
+        } else if !has_value {
+            options.next();
+        }
+    }
+    kept.extend(more.iter().copied().chain(arguments.iter().map(AsRef::as_ref)));
+    format!("{program} {}", shlex::try_join(kept).unwrap_or_default())
+}
+
+/// Replaces the long dashes that web pages put into options. Returns a note if there were any.
+fn mend_dashes(words: &mut [OsString]) -> Option<String> {
+    let mut note = None;
+    for word in words.iter_mut().take_while(|word| *word != "--") {
+        if let Some(typed) = word.to_str().filter(|it| it.trim_start_matches('-').starts_with(['–', '—']))
+        {
+            let meant = format!("--{}", typed.trim_start_matches(['-', '–', '—']));
+            note = Some(format!(
+                "`{typed}` has a long dash, and was read as `{meant}`; Maelstrom would ignore it"
+            ));
+            *word = meant.into();
+        }
+    }
+    note
+}
+
+fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, Error> {
+    let mut test = args.test().map_err(Error::Usage)?;
+    let shows_progress = stderr().is_terminal() && test.logs_network == (false, false);
+    let progress = |what: &str| {
+        if shows_progress {
+            let _ = write!(stderr(), "\r\x1b[K{what}");
+        }
+    };
+    let mut worst = Verdict::Valid;
+    for nth in 0..args.test_count {
+        test.seed = args.seed.wrapping_add(nth);
+        let plan = match &args.replay {
+            Some(path) => read_plan(path, &test)?,
+            None => Plan::draw(&test),
+        };
+        let folder = folder(args, &test);
+        let report = test.investigate(&plan, Some(&folder), &progress);
+        progress("");
+        let report = report.map_err(|error| Error::Environment(error.to_string()))?;
+        let json = report.json(&test);
+        files::create(&folder, files::RESULTS, &|out| writeln!(out, "{json:#}"))
+            .map_err(|error| Error::Environment(error.to_string()))?;
+        if args.log_stderr {
+            print_logs(&test, &folder);
+        }
+        if args.json {
+            println!("{json}");
+        } else {
+            print!("{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, again));
+        }
+        match report.first.verdict {
+            Verdict::Valid => {}
+            Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,
+            verdict => return Ok(verdict),
+        }
+    }
+    Ok(worst)
+}
+
+fn read_plan(path: &Path, test: &Test) -> Result<Plan, Error> {
+    let text = fs::read_to_string(path).map_err(|error| error.to_string());
+    let plan = text.and_then(|text| Plan::read(&text, test));
+    plan.map_err(|why| Error::Usage(format!("--replay {}: {why}", path.display())))
+}
+
+/// A replay gets a folder of its own, so that it does not remove the plan that it was given.
+fn folder(args: &TestArgs, test: &Test) -> PathBuf {
+    let name = format!("maelstrom-{}-seed-{}", test.workload.name(), test.seed);
+    let folder = match &args.out {
+        Some(out) if args.test_count == 1 => out.clone(),
+        Some(out) => out.join(name),
+        None => Path::new("synod-out").join(name),
+    };
+    if args.replay.is_some() { folder.join("replay") } else { folder }
+}
+
+fn print_logs(test: &Test, folder: &Path) {
+    for node in &test.nodes {
+        let log = fs::read(folder.join(files::LOGS).join(format!("{node}.log"))).unwrap_or_default();
+        String::from_utf8_lossy(&log).lines().for_each(|line| eprintln!("{node}: {line}"));
+    }
+}

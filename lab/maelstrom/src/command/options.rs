@@ -1,0 +1,280 @@
+//! The options of `synod maelstrom test`, and their limits.
+use std::{
+    ffi::OsString,
+    ops::RangeInclusive,
+    path::{self, PathBuf},
+    time::Duration,
+};
+
+use clap::Args;
+use synod_linearizability::transactions::Model;
+
+use crate::{
+    Latency, Mode, Nemesis, Services, Test, Topology,
+    workloads::{Name, Options},
+};
+
+const MOST_NODES: usize = 200;
+const MOST_CLIENTS: usize = 5000;
+const MOST_REQUESTS: f64 = 1e6;
+/// Each read of a set returns all values, so the history grows with the square of this.
+const MOST_REQUESTS_OF_SETS: f64 = 50_000.0;
+
+const AFTER_HELP: &str = "\
+Examples:
+  synod maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 10
+  synod maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10 --nemesis partition
+  synod maelstrom test -w lin-kv --bin java --concurrency 2n --nemesis kill,loss --test-count 20 -- -jar raft.jar
+
+docs/any-language.md describes the protocol, the workloads and the files.
+
+The exit codes are Maelstrom's: 0 valid, 1 invalid, 2 unknown, 254 usage error, 255 a node or the machine failed.";
+
+/// The program, and the cluster that it runs in.
+#[derive(Debug, Args)]
+pub struct ProgramArgs {
+    /// The requests that clients make, and what is checked
+    #[arg(short, long, value_name = "NAME", default_value = "lin-kv")]
+    pub workload: Name,
+
+    /// The program that each node runs
+    #[arg(long, value_name = "FILE")]
+    pub bin: PathBuf,
+
+    /// Arguments for the program; put `--` before them
+    #[arg(value_name = "ARGUMENT", last = true)]
+    pub arguments: Vec<OsString>,
+
+    /// The number of nodes, named n0, n1, … [default: five, named n1 to n5]
+    #[arg(long, value_name = "N", conflicts_with = "nodes")]
+    pub node_count: Option<usize>,
+
+    /// The names of the nodes
+    #[arg(long, short = 'n', visible_alias = "node", value_name = "LIST", value_delimiter = ',')]
+    pub nodes: Vec<String>,
+
+    /// The neighbours that the broadcast workload suggests
+    #[arg(long, value_name = "SHAPE", default_value = "grid")]
+    pub topology: Topology,
+
+    /// The consistency models that transactions must satisfy
+    #[arg(long, value_name = "LIST", default_value = "strict-serializable", value_delimiter = ',', value_parser = model)]
+    pub consistency_models: Vec<Model>,
+
+    /// The number of keys that are in use at a time [default: 10; for lin-kv, one for every 2n clients]
+    #[arg(long, value_name = "N")]
+    pub key_count: Option<usize>,
+
+    /// The most operations in a transaction
+    #[arg(long, value_name = "N", default_value_t = 4)]
+    pub max_txn_length: usize,
+
+    /// The number of writes after which a key of a transaction, or a log, is replaced by a new one
+    #[arg(long, value_name = "N", default_value_t = 16)]
+    pub max_writes_per_key: u64,
+
+    /// Count as violations the errors that Maelstrom lets pass, which are warnings otherwise
+    #[arg(long)]
+    pub strict: bool,
+
+    /// The real time that a node may spend on one input, in virtual time
+    #[arg(long, value_name = "SECONDS", default_value_t = 10.0)]
+    pub step_timeout: f64,
+}
+
+/// The options of `synod maelstrom test`.
+#[derive(Debug, Args)]
+#[command(after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
+pub(super) struct TestArgs {
+    #[command(flatten)]
+    program: ProgramArgs,
+
+    /// How long clients make requests
+    #[arg(long, value_name = "SECONDS", default_value_t = 60.0)]
+    time_limit: f64,
+
+    /// The requests per second, over all clients
+    #[arg(long, value_name = "N", default_value_t = 5.0)]
+    rate: f64,
+
+    /// The number of clients; `2n` means two for each node
+    #[arg(long, value_name = "N", default_value = "1n")]
+    concurrency: String,
+
+    /// The mean latency between nodes
+    #[arg(long, value_name = "MILLISECONDS", default_value_t = 0.0)]
+    latency: f64,
+
+    /// The distribution of the latency
+    #[arg(long, value_name = "NAME", default_value = "constant")]
+    latency_dist: Latency,
+
+    /// The classes of faults to inject [default: none]
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
+    nemesis: Vec<Nemesis>,
+
+    /// The mean length of a fault, and of the time between two faults of a class
+    #[arg(long, value_name = "SECONDS", default_value_t = 10.0)]
+    nemesis_interval: f64,
+
+    /// The fraction of requests that must be served: `total`, or a number from 0 to 1
+    #[arg(long, value_name = "FRACTION", value_parser = availability)]
+    availability: Option<f64>,
+
+    /// The seed of the first test
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub(super) seed: u64,
+
+    /// Run so many tests with consecutive seeds, and stop at the first failure
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub(super) test_count: u64,
+
+    /// How the programs run [default: stepped if the program asks for it, else virtual where that works, else real]
+    #[arg(long, value_name = "MODE")]
+    mode: Option<Mode>,
+
+    /// Stop shrinking a failure after this much real time
+    #[arg(long, value_name = "SECONDS", default_value_t = 20.0)]
+    shrink_seconds: f64,
+
+    /// Play the requests and faults of this plan.json instead of drawing them
+    #[arg(long, value_name = "FILE")]
+    pub(super) replay: Option<PathBuf>,
+
+    /// Directory for the history, logs, film and spans [default: synod-out/maelstrom-WORKLOAD-seed-N]
+    #[arg(long, value_name = "DIR")]
+    pub(super) out: Option<PathBuf>,
+
+    /// Print each node's stderr after the run
+    #[arg(long)]
+    pub(super) log_stderr: bool,
+
+    /// Print each message as it is sent
+    #[arg(long)]
+    log_net_send: bool,
+
+    /// Print each message as it is received
+    #[arg(long)]
+    log_net_recv: bool,
+
+    /// Print the result of each test as one line of JSON
+    #[arg(long)]
+    pub(super) json: bool,
+}
+
+fn within(option: &str, value: f64, range: RangeInclusive<f64>) -> Result<f64, String> {
+    let (least, most) = (*range.start(), *range.end());
+    range
+        .contains(&value)
+        .then_some(value)
+        .ok_or_else(|| format!("--{option} {value}: give a number from {least} to {most}"))
+}
+
+fn seconds(option: &str, value: f64, least: f64) -> Result<Duration, String> {
+    within(option, value, least..=86_400.0).map(Duration::from_secs_f64)
+}
+
+fn model(name: &str) -> Result<Model, String> {
+    let name = match name.trim() {
+        "strong-serializable" => "strict-serializable",
+        // Without predicates, the two levels are the same.
+        "repeatable-read" => "serializable",
+        name => name,
+    };
+    name.parse()
+        .map_err(|_| format!("choose from {}", Model::all().map(Model::name).collect::<Vec<_>>().join(", ")))
+}
+
+fn availability(text: &str) -> Result<f64, String> {
+    let fraction = if text == "total" { Some(1.0) } else { text.parse().ok() };
+    fraction
+        .filter(|it| (0.0..=1.0).contains(it))
+        .ok_or_else(|| "give `total`, or a number from 0 to 1".into())
+}
+
+impl ProgramArgs {
+    /// Returns a test of this program and cluster, with defaults for all else.
+    ///
+    /// # Errors
+    /// An option is out of its range.
+    pub fn test(&self) -> Result<Test, String> {
+        let count = self.node_count.unwrap_or(if self.nodes.is_empty() { 5 } else { self.nodes.len() });
+        within("node-count", count as f64, 1.0..=MOST_NODES as f64)?;
+        within("key-count", self.key_count.unwrap_or(1) as f64, 1.0..=1e5)?;
+        within("max-txn-length", self.max_txn_length as f64, 1.0..=100.0)?;
+        within("max-writes-per-key", self.max_writes_per_key as f64, 1.0..=1e5)?;
+        let workload = self.workload.with(Options {
+            key_count: self.key_count,
+            max_writes_per_key: self.max_writes_per_key,
+            max_txn_length: self.max_txn_length,
+            models: self.consistency_models.clone(),
+        });
+        // A bare name is a file in this folder if there is one, as for Maelstrom, and is looked up in PATH otherwise.
+        let program =
+            path::absolute(&self.bin).ok().filter(|path| path.is_file()).unwrap_or_else(|| self.bin.clone());
+        let command = [program.into()].into_iter().chain(self.arguments.iter().cloned()).collect();
+        let mut test = Test::new(command, workload, count);
+        if !self.nodes.is_empty() {
+            self.check_names()?;
+            test.nodes.clone_from(&self.nodes);
+        } else if self.node_count.is_none() {
+            test.nodes = (1..=count).map(|node| format!("n{node}")).collect();
+        }
+        (test.topology, test.is_strict) = (self.topology, self.strict);
+        test.step_timeout = seconds("step-timeout", self.step_timeout, 0.01)?;
+        Ok(test)
+    }
+
+    fn check_names(&self) -> Result<(), String> {
+        for (place, name) in self.nodes.iter().enumerate() {
+            let is_plain = name.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
+            let is_taken =
+                name == "synod" || Services::NAMES.contains(&&**name) || self.nodes[..place].contains(name);
+            if name.parse::<u64>().is_ok() && self.nodes.len() == 1 {
+                return Err(format!("--nodes takes names; for {name} nodes, use --node-count {name}"));
+            } else if name.is_empty() || !is_plain || is_taken || name.starts_with('c') {
+                return Err(format!(
+                    "--nodes: `{name}` cannot name a node; use distinct names of letters and digits, and leave `c` to clients"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl TestArgs {
+    pub(super) fn test(&self) -> Result<Test, String> {
+        let mut test = self.program.test()?;
+        let (count, each) =
+            self.concurrency.strip_suffix('n').map_or((&*self.concurrency, 1), |it| (it, test.nodes.len()));
+        let clients = count.parse::<usize>().ok().and_then(|count| count.checked_mul(each));
+        test.clients = clients.filter(|it| (1..=MOST_CLIENTS).contains(it)).ok_or_else(|| {
+            format!(
+                "--concurrency {}: give 1 to {MOST_CLIENTS} clients, as a number or like `2n`",
+                self.concurrency
+            )
+        })?;
+        test.time_limit = seconds("time-limit", self.time_limit, 0.001)?;
+        test.rate = if self.rate == 0.0 { 0.0 } else { within("rate", self.rate, 0.001..=20_000.0)? };
+        let is_set = matches!(self.program.workload, Name::Broadcast | Name::GSet);
+        let most = if is_set { MOST_REQUESTS_OF_SETS } else { MOST_REQUESTS };
+        if self.rate * self.time_limit > most {
+            return Err(format!(
+                "a test of this workload makes at most {most} requests; lower --rate or --time-limit"
+            ));
+        }
+        test.latency = Duration::from_secs_f64(within("latency", self.latency, 0.0..=60_000.0)? / 1000.0);
+        test.nemesis_interval = seconds("nemesis-interval", self.nemesis_interval, 0.1)?;
+        test.shrink_for = seconds("shrink-seconds", self.shrink_seconds, 0.0)?;
+        within("test-count", self.test_count as f64, 1.0..=1e6)?;
+        for class in &self.nemesis {
+            if !test.nemeses.contains(class) {
+                test.nemeses.push(*class);
+            }
+        }
+        (test.latency_distribution, test.availability, test.mode) =
+            (self.latency_dist, self.availability, self.mode);
+        test.logs_network = (self.log_net_send, self.log_net_recv);
+        Ok(test)
+    }
+}

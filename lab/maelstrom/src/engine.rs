@@ -1,0 +1,251 @@
+//! The event loop, which is the same in real time and in virtual time.
+//!
+//! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the final reads.
+mod clients;
+mod faults;
+mod routing;
+
+use std::{
+    collections::BTreeMap,
+    hash::Hasher,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use synod_programs::Stopped;
+use synod_protocol::{Digest, NodeId};
+
+use self::{clients::Client, routing::Packet};
+use crate::{
+    Action, Call, Fault, Plan, Planned, Services, Start, Test,
+    host::{Host, host},
+    network::Network,
+    trace::Trace,
+};
+
+/// The time between the end of the plan and the final reads.
+const RECOVERY: Duration = Duration::from_secs(10);
+
+/// All that happened in a run.
+#[derive(Debug, Default)]
+pub struct Run {
+    /// The calls of the workload, in the order of their requests.
+    pub calls: Vec<Call>,
+    /// Why the run ended early, if it did.
+    pub broken: Option<Broken>,
+    /// The counts of messages.
+    pub traffic: Traffic,
+    /// A hash of all that the nodes printed, with its times.
+    pub digest: u64,
+    /// The time that the run took on the test's clock.
+    pub length: Duration,
+    /// The items of the plan that were carried out, with the clients that made the requests.
+    pub played: Vec<Planned>,
+    /// The faults and their ends, in words.
+    pub faults: Vec<(Duration, String)>,
+    /// The first reply that no client was waiting for, and how many there were.
+    pub(crate) strays: Option<(String, u64)>,
+    /// Whether the program asked for the stepped mode.
+    pub(crate) said_hello: bool,
+    pub(crate) trace: Trace,
+}
+
+/// Counts of messages.
+#[derive(Clone, Debug, Default)]
+pub struct Traffic {
+    /// The messages between nodes, and between nodes and services.
+    pub servers: u64,
+    /// The bytes in the bodies of these.
+    pub server_bytes: u64,
+    /// The messages from and to services.
+    pub services: u64,
+    /// The requests and replies of clients.
+    pub clients: u64,
+    /// The messages that each node sent to each node.
+    pub links: Vec<Vec<u64>>,
+    /// The times that a node was woken by a timer, in virtual time.
+    pub wakes: u64,
+}
+
+/// A node that cannot be tested any further.
+#[derive(Debug)]
+pub struct Broken {
+    /// The index of the node.
+    pub node: usize,
+    /// What the node did.
+    pub why: Stopped,
+    /// The line that the node was handed last.
+    pub input: Option<String>,
+}
+
+enum Event<'a> {
+    Plan(&'a Planned),
+    FaultEnds(&'a Fault),
+    PlanEnds,
+    FinalReads,
+    Arrives(Box<Packet>),
+    /// A timer of this node is due, unless the node has asked for another time since.
+    Wake(usize, Duration),
+    /// A client's request with this `msg_id` times out.
+    Timeout(usize, u64),
+}
+
+#[derive(Default)]
+struct Process {
+    /// How many faults keep the node down, and how many keep it paused.
+    kills: u32,
+    pauses: u32,
+    lives: u64,
+    /// Whether the node has answered `init` and the workload's setup in this life.
+    is_ready: bool,
+    /// The messages that arrived during a pause.
+    held: Vec<Packet>,
+    /// The node's clock is ahead of the test's by this much.
+    ahead: Duration,
+    /// The time of the node's next timer, on its own clock.
+    wake: Option<Duration>,
+    records: Vec<String>,
+    last_input: Option<String>,
+}
+
+struct Engine<'a> {
+    test: &'a Test,
+    plan: &'a Plan,
+    logs: Option<PathBuf>,
+    host: Box<dyn Host + 'a>,
+    stops_at_hello: bool,
+    now: Duration,
+    queue: BTreeMap<(Duration, u64), Event<'a>>,
+    /// Events at equal times keep the order in which they were scheduled.
+    scheduled: u64,
+    packets: u64,
+    network: Network<'a>,
+    services: Services,
+    processes: Vec<Process>,
+    /// The first clients set up one node each, and the others run the workload.
+    clients: Vec<Client>,
+    /// The time at which the plan began.
+    origin: Option<Duration>,
+    /// Whether no event will begin another call.
+    is_over: bool,
+    /// The time of the latest request or reply.
+    latest_stamp: Duration,
+    load: routing::Load,
+    digest: Digest,
+    run: Run,
+}
+
+impl Test {
+    /// Plays a plan. `start` starts programs in virtual time, and without it they run in real time. The stderr of each node is
+    /// appended to a file in `logs`. `progress` gets each new second of the test's clock.
+    pub fn run(
+        &self,
+        plan: &Plan,
+        start: Option<Start<'_>>,
+        logs: Option<&Path>,
+        progress: &dyn Fn(u64),
+    ) -> Run {
+        let nodes = self.nodes.len();
+        let mut engine = Engine {
+            test: self,
+            plan,
+            logs: logs.map(Path::to_owned),
+            host: host(nodes, start.map(|start| start as Start<'_>)),
+            stops_at_hello: self.mode.is_none(),
+            now: Duration::ZERO,
+            queue: BTreeMap::new(),
+            scheduled: 0,
+            packets: 0,
+            network: Network::new(self),
+            services: Services::new(self.seed, nodes),
+            processes: (0..nodes).map(|_| Process::default()).collect(),
+            clients: (0..nodes + self.clients).map(|index| Client::new(index, self)).collect(),
+            origin: None,
+            is_over: false,
+            latest_stamp: Duration::ZERO,
+            load: routing::Load::default(),
+            digest: Digest::new(0),
+            run: Run::default(),
+        };
+        engine.run.trace.names.clone_from(&self.nodes);
+        engine.run.traffic.links = vec![vec![0; nodes]; nodes];
+        let broken = engine.play(progress).err();
+        Run { broken, digest: engine.digest.finish(), length: engine.now, ..engine.run }
+    }
+}
+
+impl<'a> Engine<'a> {
+    fn play(&mut self, progress: &dyn Fn(u64)) -> Result<(), Broken> {
+        (0..self.test.nodes.len()).try_for_each(|node| self.boot(node))?;
+        while let Some(&(due, _)) = self.queue.keys().next() {
+            let is_done = self.is_over && self.clients.iter().all(Client::is_free);
+            if is_done || self.run.said_hello && self.stops_at_hello {
+                break;
+            }
+            let (now, printed) = self.host.wait(due);
+            if now.as_secs() > self.now.as_secs() {
+                progress(now.as_secs());
+            }
+            self.now = self.now.max(now);
+            match printed {
+                Some((node, Ok(line))) => self.printed(node, None, &[line])?,
+                Some((node, Err(why))) => return Err(self.broken(node, why)),
+                None => self.handle_next()?,
+            }
+        }
+        Ok(())
+    }
+
+    fn handle_next(&mut self) -> Result<(), Broken> {
+        let Some((_, event)) = self.queue.pop_first() else { return Ok(()) };
+        match event {
+            Event::Plan(item) => match &item.action {
+                Action::Request(client, operation) => self.request(item.at, *client, operation),
+                Action::Fault(fault, _) => {
+                    self.run.played.push(item.clone());
+                    self.begin_fault(fault);
+                }
+            },
+            Event::FaultEnds(fault) => self.end_fault(fault)?,
+            Event::PlanEnds if self.test.workload.has_final_reads() => {
+                self.schedule(
+                    self.now + RECOVERY.max(self.test.workload.timeout(self.test)),
+                    Event::FinalReads,
+                );
+            }
+            Event::PlanEnds => self.is_over = true,
+            Event::FinalReads => self.final_reads(),
+            Event::Arrives(packet) => self.arrives(*packet)?,
+            Event::Wake(node, wake) => self.wake(node, wake)?,
+            Event::Timeout(client, id) => self.times_out(client, id)?,
+        }
+        Ok(())
+    }
+
+    /// Schedules the plan, once all nodes are ready for the first time.
+    fn begin_plan(&mut self) {
+        let (origin, plan) = (self.now, self.plan);
+        self.origin = Some(origin);
+        let at = |time: u64| origin + Duration::from_micros(time.min(plan.end));
+        for item in &plan.items {
+            self.schedule(at(item.at), Event::Plan(item));
+            if let Action::Fault(fault, until) = &item.action {
+                self.schedule(at(item.at.max(*until)), Event::FaultEnds(fault));
+            }
+        }
+        self.schedule(at(plan.end), Event::PlanEnds);
+    }
+
+    fn schedule(&mut self, at: Duration, event: Event<'a>) {
+        self.scheduled += 1;
+        self.queue.insert((at, self.scheduled), event);
+    }
+
+    fn broken(&mut self, node: usize, why: Stopped) -> Broken {
+        Broken { node, why, input: self.processes[node].last_input.take() }
+    }
+}
+
+fn node_id(node: usize) -> NodeId {
+    NodeId(node as u32 + 1)
+}

@@ -1,0 +1,231 @@
+//! The clients. Each has one request at a time, and never sends it again.
+use std::{borrow::Cow, time::Duration};
+
+use serde_json::{Value, json};
+use synod_programs::Stopped;
+use synod_protocol::{Answer, Caller, ClientId, Loss, Place, What};
+
+use super::{
+    Broken, Engine, Event, node_id,
+    routing::{End, Packet},
+};
+use crate::{
+    Action, Call, Outcome, Planned, Test,
+    message::{Head, Message, brief},
+    trace::Body,
+    workloads::Session,
+};
+
+/// The time that a node has for `init`, and for the workload's setup. On macOS the first start of a new program can take over 10 s.
+const SETUP_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(super) struct Client {
+    pub(super) name: String,
+    pub(super) node: usize,
+    /// The number of requests so far, which is the `msg_id` of the latest one.
+    pub(super) sent: u64,
+    waits: Option<Waiting>,
+    process: u64,
+    session: Box<dyn Session>,
+}
+
+enum Waiting {
+    /// The client waits for the reply to a request of this type until this time.
+    Setup(String, Duration),
+    /// The client waits for the reply to the call with this index.
+    Call(usize),
+}
+
+impl Client {
+    pub(super) fn new(index: usize, test: &Test) -> Client {
+        let (nodes, name) = (test.nodes.len(), client_id(index).to_string());
+        let process = index.saturating_sub(nodes) as u64;
+        Client { name, node: index % nodes, sent: 0, waits: None, process, session: test.workload.session() }
+    }
+
+    pub(super) fn is_free(&self) -> bool {
+        self.waits.is_none()
+    }
+}
+
+pub(super) fn client_id(index: usize) -> ClientId {
+    ClientId(index as u32 + 1)
+}
+
+impl Engine<'_> {
+    /// Hands `init` to a node at once, because no other message may come first.
+    pub(super) fn initialise(&mut self, node: usize) -> Result<(), Broken> {
+        let names = &self.test.nodes;
+        let packet = self.set_up(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
+        self.run.traffic.clients += 1;
+        self.log(self.test.logs_network.0, "send", &packet);
+        self.hand_over(node, packet)
+    }
+
+    fn set_up(&mut self, node: usize, request: &Value) -> Packet {
+        let kind = request["type"].as_str().unwrap_or_default().to_owned();
+        self.clients[node].waits = Some(Waiting::Setup(kind, Duration::ZERO));
+        let packet = self.packet(node, request);
+        self.extend_setup(node);
+        packet
+    }
+
+    /// Starts the timeout of a node's setup anew, because a pause does not count.
+    pub(super) fn extend_setup(&mut self, node: usize) {
+        let client = &mut self.clients[node];
+        if let Some(Waiting::Setup(_, until)) = &mut client.waits {
+            *until = self.now + SETUP_TIMEOUT;
+            let timeout = Event::Timeout(node, client.sent);
+            self.schedule(self.now + SETUP_TIMEOUT, timeout);
+        }
+    }
+
+    pub(super) fn abandon_setup(&mut self, node: usize) {
+        if self.clients[node].waits.take().is_some() {
+            self.gave_up(node);
+        }
+    }
+
+    pub(super) fn request(&mut self, at: u64, preferred: usize, operation: &Value) {
+        let (nodes, clients) = (self.test.nodes.len(), self.test.clients);
+        let mut all = (0..clients).map(|step| (preferred + step) % clients);
+        let Some(client) = all.find(|client| self.clients[nodes + client].is_free()) else { return };
+        self.run.played.push(Planned { at, action: Action::Request(client, operation.clone()) });
+        let request = self.clients[nodes + client].session.request(operation);
+        self.call(nodes + client, request);
+    }
+
+    pub(super) fn final_reads(&mut self) {
+        self.is_over = true;
+        let (nodes, clients) = (self.test.nodes.len(), self.test.clients);
+        let reads: Vec<_> = (0..clients)
+            .map(|client| self.test.workload.final_read(client, clients, &self.run.calls))
+            .collect();
+        for (client, operation) in (nodes..).zip(reads) {
+            if let Some(operation) = operation.filter(|_| self.clients[client].is_free()) {
+                let request = self.clients[client].session.request(&operation);
+                self.call(client, request);
+            }
+        }
+    }
+
+    fn call(&mut self, index: usize, request: Value) {
+        let (packet, began) = (self.packet(index, &request), self.stamp());
+        let client = &mut self.clients[index];
+        client.waits = Some(Waiting::Call(self.run.calls.len()));
+        self.run.calls.push(Call {
+            process: client.process,
+            node: client.node,
+            node_name: self.test.nodes[client.node].clone(),
+            request,
+            reply: None,
+            outcome: Outcome::Unknown,
+            began,
+            ended: began,
+            is_final: self.is_over && self.test.workload.has_final_reads(),
+        });
+        let timeout = Event::Timeout(index, client.sent);
+        self.schedule(self.now + self.test.workload.timeout(self.test), timeout);
+        self.post(packet);
+    }
+
+    fn packet(&mut self, index: usize, request: &Value) -> Packet {
+        let id = self.next_packet();
+        let client = &mut self.clients[index];
+        client.sent += 1;
+        let mut body = request.clone();
+        body["msg_id"] = client.sent.into();
+        let (src, dest) = (client.name.clone(), self.test.nodes[client.node].clone());
+        let message = Message { src, dest, body: body.to_string().into() };
+        let (to, caller) = (End::Server(client.node), self.caller(index));
+        let request = Cow::Owned(Body(message.body.clone()));
+        self.run.trace.push(
+            self.now,
+            Place::Client(caller.client),
+            What::Called { packet: id, caller, request },
+        );
+        Packet { id, from: End::Client(index), to, message, caller: Some(caller) }
+    }
+
+    pub(super) fn replied(&mut self, index: usize, packet: &Packet) -> Result<(), Broken> {
+        self.log(self.test.logs_network.1, "recv", packet);
+        let (caller, body) = (self.caller(index), &packet.message.body);
+        let Some(waited) = self.clients[index].waits.take_if(|_| packet.caller == Some(caller)) else {
+            self.drop_packet(packet, Loss::Down);
+            self.stray(&packet.message, "came after the timeout, or after another reply");
+            return Ok(());
+        };
+        let answer = Cow::Owned(Answer::Done(Body(body.clone())));
+        let returned = What::Returned { packet: packet.id, caller, answer };
+        self.run.trace.push(self.now, Place::Client(caller.client), returned);
+        match waited {
+            Waiting::Call(call) => {
+                let (stamp, call) = (self.stamp(), &mut self.run.calls[call]);
+                (call.reply, call.outcome, call.ended) = (Some(body.clone()), Outcome::of(body), stamp);
+                let client = &mut self.clients[index];
+                if call.outcome == Outcome::Unknown {
+                    client.process += self.test.clients as u64;
+                }
+                if let Some(next) = client.session.follow_up(call) {
+                    self.call(index, next);
+                }
+            }
+            Waiting::Setup(kind, _) if Head::of(body).kind != format!("{kind}_ok") => {
+                let why = format!("answers `{kind}` with something other than `{kind}_ok`");
+                return Err(self.broken(index, Stopped::BadLine { line: body.to_string(), why }));
+            }
+            Waiting::Setup(kind, _) => match self.test.workload.setup(self.test).filter(|_| kind == "init") {
+                Some(setup) => {
+                    let packet = self.set_up(index, &setup);
+                    self.post(packet);
+                }
+                None => self.processes[index].is_ready = true,
+            },
+        }
+        if self.origin.is_none() && self.processes.iter().all(|process| process.is_ready) {
+            self.begin_plan();
+        }
+        Ok(())
+    }
+
+    pub(super) fn times_out(&mut self, index: usize, id: u64) -> Result<(), Broken> {
+        let client = &mut self.clients[index];
+        match client.waits.as_ref().filter(|_| client.sent == id) {
+            Some(&Waiting::Call(call)) => {
+                (client.waits, client.process) = (None, client.process + self.test.clients as u64);
+                self.run.calls[call].ended = self.stamp();
+                self.gave_up(index);
+            }
+            Some(Waiting::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
+                let why = format!(
+                    "did not answer `{kind}` within {SETUP_TIMEOUT:?} (reply with `{kind}_ok` and `in_reply_to`, end the line, and flush stdout)"
+                );
+                return Err(self.broken(index, Stopped::Exited(why)));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn gave_up(&mut self, index: usize) {
+        let caller = self.caller(index);
+        self.run.trace.push(self.now, Place::Client(caller.client), What::GaveUp { caller });
+    }
+
+    pub(super) fn stray(&mut self, message: &Message, why: &str) {
+        let Message { src, dest, body } = message;
+        let first = || (format!("a reply of {src} to {dest} {why}: {}", brief(body)), 0);
+        self.run.strays.get_or_insert_with(first).1 += 1;
+    }
+
+    fn caller(&self, index: usize) -> Caller {
+        let client = &self.clients[index];
+        Caller { client: client_id(index), number: client.sent, via: node_id(client.node) }
+    }
+
+    /// Returns the time, or a nanosecond after the previous stamp. Checkers would take equal times for concurrent events.
+    fn stamp(&mut self) -> Duration {
+        self.latest_stamp = self.now.max(self.latest_stamp + Duration::from_nanos(1));
+        self.latest_stamp
+    }
+}

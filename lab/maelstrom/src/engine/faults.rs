@@ -1,0 +1,106 @@
+//! Starts nodes, and begins and ends faults.
+use std::{mem, time::Duration};
+
+use synod_programs::Launch;
+use synod_protocol::{Place, What};
+
+use super::{Broken, Engine, node_id};
+use crate::{Fault, Random, random::purpose};
+
+impl<'a> Engine<'a> {
+    pub(super) fn boot(&mut self, node: usize) -> Result<(), Broken> {
+        let process = &mut self.processes[node];
+        process.lives += 1;
+        let launch = Launch {
+            command: self.test.command.clone(),
+            environment: vec![("SYNOD_MAELSTROM".into(), "1".into())],
+            seed: Random::new(self.test.seed, &[purpose::PROGRAMS, node as u64, process.lives]).bits(),
+            stderr: self.logs.as_ref().map(|logs| logs.join(format!("{}.log", self.test.nodes[node]))),
+            records: process.records.clone(),
+            step_timeout: self.test.step_timeout,
+        };
+        let is_paused = process.pauses > 0;
+        self.host.start(node, &launch).map_err(|why| self.broken(node, why))?;
+        self.host.pause(node, is_paused);
+        self.run.trace.booted(self.now, node_id(node));
+        self.initialise(node)
+    }
+
+    pub(super) fn begin_fault(&mut self, fault: &'a Fault) {
+        self.announce(fault.describe(&self.test.nodes));
+        self.network.faults.push(fault);
+        for &node in fault.nodes() {
+            let process = &mut self.processes[node];
+            match fault {
+                Fault::Kill(_) => {
+                    process.kills += 1;
+                    if process.kills == 1 {
+                        self.kill(node);
+                    }
+                }
+                Fault::Pause(_) => {
+                    process.pauses += 1;
+                    self.host.pause(node, true);
+                }
+                Fault::Clock(_, jump) => {
+                    process.ahead += Duration::from_millis(*jump as u64);
+                    self.schedule_wake(node);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    pub(super) fn end_fault(&mut self, fault: &'a Fault) -> Result<(), Broken> {
+        if let Some(place) = self.network.faults.iter().position(|it| *it == fault) {
+            self.network.faults.remove(place);
+        }
+        if !matches!(fault, Fault::Clock(..)) {
+            self.announce(format!("healed: {}", fault.describe(&self.test.nodes)));
+        }
+        for &node in fault.nodes() {
+            let process = &mut self.processes[node];
+            match fault {
+                Fault::Kill(_) => {
+                    process.kills -= 1;
+                    if process.kills == 0 {
+                        self.boot(node)?;
+                    }
+                }
+                Fault::Pause(_) => {
+                    process.pauses -= 1;
+                    if process.pauses == 0 {
+                        self.resume(node)?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn kill(&mut self, node: usize) {
+        self.host.kill(node);
+        let process = &mut self.processes[node];
+        (process.is_ready, process.wake) = (false, None);
+        for packet in mem::take(&mut process.held) {
+            self.drop_packet(&packet, synod_protocol::Loss::Down);
+        }
+        self.abandon_setup(node);
+        self.run.trace.push(self.now, Place::Node(node_id(node)), What::Crashed { records: 0 });
+    }
+
+    fn resume(&mut self, node: usize) -> Result<(), Broken> {
+        self.host.pause(node, false);
+        self.extend_setup(node);
+        self.schedule_wake(node);
+        mem::take(&mut self.processes[node].held)
+            .into_iter()
+            .try_for_each(|packet| self.hand_over(node, packet))
+    }
+
+    fn announce(&mut self, what: String) {
+        self.run.faults.push((self.now, what.clone()));
+        self.run.trace.push(self.now, Place::Network, What::Fault { what: what.into() });
+    }
+}

@@ -1,0 +1,281 @@
+//! Carries messages between nodes, services and clients.
+use std::{hash::Hasher, time::Duration};
+
+use synod_programs::{Stopped, stepped::is_hello};
+use synod_protocol::{Answer, Caller, Effect, Input, Loss, NodeId, PacketId, Place, What};
+
+use super::{Broken, Engine, Event, clients::client_id, node_id};
+use crate::{
+    Services,
+    message::{Head, Message},
+    trace::{Body, Foreign},
+};
+
+/// Every message takes at least this long, so that nodes which answer each other for ever cannot stop the virtual clock.
+pub(super) const HOP: Duration = Duration::from_micros(200);
+
+/// The most that all nodes together may do within one second of the test's clock.
+const MOST_MESSAGES: u64 = 100_000;
+const MOST_BYTES: usize = 1 << 30;
+const MOST_WAKES: u64 = 200_000;
+
+/// A sender or a receiver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum End {
+    /// Services are numbered after the nodes.
+    Server(usize),
+    Client(usize),
+}
+
+/// A message on its way. `from` is who sent it, which need not be its `src`: a node may pass on a client's request unchanged.
+#[derive(Clone, Debug)]
+pub(super) struct Packet {
+    pub(super) id: PacketId,
+    pub(super) from: End,
+    pub(super) to: End,
+    pub(super) message: Message,
+    /// The call that a request or reply belongs to.
+    pub(super) caller: Option<Caller>,
+}
+
+/// What the nodes have done in the current second.
+#[derive(Default)]
+pub(super) struct Load {
+    second: u64,
+    messages: u64,
+    bytes: usize,
+    wakes: u64,
+}
+
+impl Engine<'_> {
+    pub(super) fn next_packet(&mut self) -> PacketId {
+        self.packets += 1;
+        PacketId(self.packets)
+    }
+
+    pub(super) fn arrives(&mut self, packet: Packet) -> Result<(), Broken> {
+        let to = match packet.to {
+            End::Client(client) => return self.replied(client, &packet),
+            End::Server(to) => to,
+        };
+        let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
+        match packet.from {
+            _ if process.kills > 0 => self.drop_packet(&packet, Loss::Down),
+            End::Server(from) if self.network.is_cut(from, to) => {
+                self.drop_packet(&packet, Loss::Partitioned)
+            }
+            // A node that starts again gets no request of the workload before its topology.
+            End::Client(client) if client != to && !process.is_ready => self.drop_packet(&packet, Loss::Down),
+            _ => self.hand_over(to, packet)?,
+        }
+        Ok(())
+    }
+
+    pub(super) fn drop_packet(&mut self, packet: &Packet, why: Loss) {
+        self.run.trace.push(self.now, Place::Network, What::Dropped { packet: packet.id, why });
+    }
+
+    pub(super) fn hand_over(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
+        if self.processes[node].pauses > 0 {
+            self.processes[node].held.push(packet);
+            return Ok(());
+        }
+        let line = packet.message.line(packet.id.0);
+        self.log(self.test.logs_network.1, "recv", &packet);
+        let input = self.input(&packet);
+        self.step(node, Some((line, input)))
+    }
+
+    pub(super) fn wake(&mut self, node: usize, wake: Duration) -> Result<(), Broken> {
+        let process = &mut self.processes[node];
+        if process.wake != Some(wake) || process.pauses > 0 {
+            return Ok(());
+        }
+        process.wake = None;
+        self.run.traffic.wakes += 1;
+        self.load().wakes += 1;
+        if self.load.wakes > MOST_WAKES {
+            let what = format!("a busy wait (more than {MOST_WAKES} timers in one second)");
+            return Err(self.broken(node, Stopped::Unsupported(what)));
+        }
+        self.step(node, None)
+    }
+
+    pub(super) fn schedule_wake(&mut self, node: usize) {
+        let process = &self.processes[node];
+        if let Some(wake) = process.wake {
+            self.schedule(self.now.max(wake.saturating_sub(process.ahead)), Event::Wake(node, wake));
+        }
+    }
+
+    fn step(
+        &mut self,
+        node: usize,
+        input: Option<(String, (PacketId, Input<Foreign>))>,
+    ) -> Result<(), Broken> {
+        let (line, input) = input.unzip();
+        let process = &mut self.processes[node];
+        let output = self.host.step(node, self.now + process.ahead, line.as_deref());
+        process.last_input = line.or(process.last_input.take());
+        let output = output.map_err(|why| self.broken(node, why))?;
+        let process = &mut self.processes[node];
+        process.records.extend(output.records);
+        if process.wake != output.wake {
+            process.wake = output.wake;
+            self.schedule_wake(node);
+        }
+        self.printed(node, input, &output.lines)
+    }
+
+    /// Sends what a node printed.
+    pub(super) fn printed(
+        &mut self,
+        node: usize,
+        input: Option<(PacketId, Input<Foreign>)>,
+        lines: &[String],
+    ) -> Result<(), Broken> {
+        let mut messages = Vec::new();
+        let read = lines.iter().try_for_each(|line| {
+            self.digest.write_u64(self.now.as_nanos() as u64);
+            self.digest.write(line.as_bytes());
+            messages.extend(self.read(line)?);
+            Ok(())
+        });
+        if input.is_some() || !messages.is_empty() {
+            self.send(node, node_id(node), input, messages);
+        }
+        read.map_err(|why| self.broken(node, why))
+    }
+
+    fn read(&mut self, line: &str) -> Result<Option<(End, Message)>, Stopped> {
+        let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
+        let load = self.load();
+        (load.messages, load.bytes) = (load.messages + 1, load.bytes + line.len());
+        if load.messages > MOST_MESSAGES || load.bytes > MOST_BYTES {
+            let limit = format!("{MOST_MESSAGES} messages or {} MiB", MOST_BYTES >> 20);
+            return Err(bad(format!("is part of a flood (all nodes together may send {limit} a second)")));
+        }
+        let is_hello = is_hello(line);
+        self.run.said_hello |= is_hello;
+        if is_hello || line.trim().is_empty() {
+            return Ok(None);
+        }
+        let message = Message::read(line).map_err(bad)?;
+        let unknown = |field| bad(format!("has a `{field}` that is no node, client or service of this test"));
+        self.end(&message.src).ok_or_else(|| unknown("src"))?;
+        Ok(Some((self.end(&message.dest).ok_or_else(|| unknown("dest"))?, message)))
+    }
+
+    fn end(&self, name: &str) -> Option<End> {
+        let nodes = self.test.nodes.iter().map(String::as_str);
+        let server = nodes.chain(Services::NAMES).position(|known| known == name).map(End::Server);
+        server.or_else(|| self.clients.iter().position(|client| client.name == name).map(End::Client))
+    }
+
+    fn serve(&mut self, service: usize, packet: &Packet) -> Result<(), Broken> {
+        let End::Server(node) = packet.from else { return Ok(()) };
+        self.log(self.test.logs_network.1, "recv", packet);
+        let Message { src, dest, body } = &packet.message;
+        let request = serde_json::from_str(body).unwrap_or_default();
+        let reply = self.services.serve(service - self.test.nodes.len(), node, &request);
+        let reply = Message { src: dest.clone(), dest: src.clone(), body: reply.to_string().into() };
+        // A service does not answer a service, so a request in the name of one goes unanswered.
+        let is_service = |end: &End| matches!(end, End::Server(to) if *to >= self.test.nodes.len());
+        let replies = self.end(src).filter(|to| !is_service(to)).map(|to| (to, reply)).into_iter().collect();
+        let (id, input) = (self.run.trace.id(self.now, dest), self.input(packet));
+        self.send(service, id, Some(input), replies);
+        Ok(())
+    }
+
+    /// Records a step of a node or service, and puts its messages on their way.
+    fn send(
+        &mut self,
+        from: usize,
+        id: NodeId,
+        input: Option<(PacketId, Input<Foreign>)>,
+        messages: Vec<(End, Message)>,
+    ) {
+        let (mut effects, mut packets) = (Vec::new(), Vec::new());
+        for (to, message) in messages {
+            let body = Body(message.body.clone());
+            let (place, caller) = if let End::Client(client) = to {
+                // The trace has no call to attach a stray reply to.
+                let number = Head::of(&message.body).in_reply_to.as_u64();
+                let Some(number) = number.filter(|it| (1..=self.clients[client].sent).contains(it)) else {
+                    self.stray(&message, "has no `in_reply_to` with the `msg_id` of a request");
+                    continue;
+                };
+                let via = node_id(self.clients[client].node);
+                let caller = Caller { client: client_id(client), number, via };
+                effects.push(Effect::Reply(caller, Answer::Done(body)));
+                (Place::Client(caller.client), Some(caller))
+            } else {
+                let to = self.run.trace.id(self.now, &message.dest);
+                effects.push(Effect::Send(to, body));
+                (Place::Node(to), None)
+            };
+            packets.push((
+                place,
+                Packet { id: self.next_packet(), from: End::Server(from), to, message, caller },
+            ));
+        }
+        let cause = self.run.trace.handled(self.now, id, input, effects);
+        for (effect, (to, packet)) in (0..).zip(packets) {
+            self.run.trace.push(
+                self.now,
+                Place::Node(id),
+                What::Sent { packet: packet.id, to, cause, effect },
+            );
+            self.post(packet);
+        }
+    }
+
+    pub(super) fn post(&mut self, packet: Packet) {
+        self.log(self.test.logs_network.0, "send", &packet);
+        let traffic = &mut self.run.traffic;
+        let (End::Server(from), End::Server(to)) = (packet.from, packet.to) else {
+            traffic.clients += 1;
+            return self.schedule(self.now + HOP, Event::Arrives(Box::new(packet)));
+        };
+        traffic.servers += 1;
+        traffic.server_bytes += packet.message.body.len() as u64;
+        *traffic.links.get_mut(from).and_then(|row| row.get_mut(to)).unwrap_or(&mut traffic.services) += 1;
+        let delays = self.network.delays(from, to);
+        let Some((first, others)) = delays.split_first() else {
+            return self.drop_packet(&packet, Loss::Lost);
+        };
+        for delay in others {
+            let twin = Packet { id: self.next_packet(), ..packet.clone() };
+            self.run.trace.push(
+                self.now,
+                Place::Network,
+                What::Duplicated { packet: packet.id, twin: twin.id },
+            );
+            self.schedule(self.now + HOP + *delay, Event::Arrives(Box::new(twin)));
+        }
+        self.schedule(self.now + HOP + *first, Event::Arrives(Box::new(packet)));
+    }
+
+    fn input(&mut self, packet: &Packet) -> (PacketId, Input<Foreign>) {
+        let body = Body(packet.message.body.clone());
+        let input = match (packet.caller, packet.from) {
+            (Some(caller), _) => Input::Request(caller, body),
+            (None, End::Server(node)) if node < self.test.nodes.len() => Input::Message(node_id(node), body),
+            (None, _) => Input::Message(self.run.trace.id(self.now, &packet.message.src), body),
+        };
+        (packet.id, input)
+    }
+
+    fn load(&mut self) -> &mut Load {
+        if self.load.second != self.now.as_secs() {
+            self.load = Load { second: self.now.as_secs(), ..Load::default() };
+        }
+        &mut self.load
+    }
+
+    pub(super) fn log(&self, is_wanted: bool, what: &str, packet: &Packet) {
+        if is_wanted {
+            eprintln!("{:9.4} {what} {}", self.now.as_secs_f64(), packet.message.line(packet.id.0));
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! A whole test: chooses the mode, runs and judges, and repeats and shrinks a failure.
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    time::{Duration, Instant},
+};
+
+use synod_programs::{Stopped, traced};
+
+use crate::{Fault, Findings, Mode, Plan, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink};
+
+/// A run with its verdict.
+#[derive(Debug)]
+pub struct Judged {
+    /// The plan that was played.
+    pub plan: Plan,
+    /// What happened.
+    pub run: Run,
+    /// The verdict.
+    pub verdict: Verdict,
+    /// The reasons for the verdict.
+    pub findings: Findings,
+    /// The last lines of stderr of the node that broke the run.
+    pub stderr: Vec<String>,
+}
+
+/// What happened when a failing seed ran a second time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Repeated {
+    /// The nodes printed the same bytes at the same times.
+    Exactly,
+    /// The run differed, and failed in the same way.
+    Alike,
+    /// The run did not fail in the same way.
+    No,
+}
+
+/// The result of a test.
+#[derive(Debug)]
+pub struct Report {
+    /// The mode in which the programs ran.
+    pub mode: Mode,
+    /// Why that mode was chosen.
+    pub why: String,
+    /// The run of the whole plan.
+    pub first: Judged,
+    /// The real time that this run took, with its check.
+    pub took: Duration,
+    /// The result of the second run, if the first one failed in virtual time.
+    pub repeated: Option<Repeated>,
+    /// A smaller run that fails in the same way.
+    pub shrunk: Option<Judged>,
+    /// The folder with the files.
+    pub folder: Option<PathBuf>,
+}
+
+impl Judged {
+    /// Names the failure, so that another run can be compared with it. Floods and missing programs are not worth repeating.
+    fn failure(&self) -> Option<String> {
+        match self.run.broken.as_ref().map(|broken| &broken.why) {
+            Some(Stopped::Exited(how)) if !self.run.calls.is_empty() => Some(how.clone()),
+            Some(_) => None,
+            None => self.findings.violations.first().map(|finding| finding.kind.clone()),
+        }
+    }
+
+    fn fails_with(&self, failure: &str) -> bool {
+        self.failure().as_deref() == Some(failure)
+            || self.findings.violations.iter().any(|it| it.kind == failure)
+    }
+}
+
+impl Test {
+    /// Runs the plan in the test's mode, or in the best one that works. `progress` gets a line about what is being done. With a
+    /// `folder`, the history, the nodes' logs, a film and spans are written there.
+    ///
+    /// The executable must call [`traced::launch_if_asked`] first in `main`.
+    ///
+    /// # Errors
+    /// A file cannot be written, or the test asks for a mode that does not work here.
+    pub fn investigate(
+        &self,
+        plan: &Plan,
+        folder: Option<&Path>,
+        progress: &dyn Fn(&str),
+    ) -> io::Result<Report> {
+        let (mut mode, mut why) =
+            match (self.mode, self.mode.is_none_or(|it| it == Mode::Virtual).then(traced::available)) {
+                (Some(_), Some(Err(why))) => {
+                    return Err(io::Error::other(format!("--mode virtual: {why}; use --mode real")));
+                }
+                (Some(mode), _) => (mode, "as --mode asks".to_owned()),
+                (None, Some(Err(why))) => (Mode::Real, format!("because {why}")),
+                (None, _) => (Mode::Virtual, "because this system can trace the program".to_owned()),
+            };
+        let mut test = self.clone();
+        loop {
+            let began = Instant::now();
+            let first = test.play(plan, mode.driver(), folder, progress)?;
+            let unsupported = first.run.broken.as_ref().map(|broken| &broken.why);
+            (mode, why) = match unsupported.filter(|why| matches!(why, Stopped::Unsupported(_))) {
+                _ if test.mode.is_none() && first.run.said_hello => {
+                    (Mode::Stepped, "because the program asks for it".into())
+                }
+                Some(what) if test.mode.is_none() => (Mode::Real, format!("because the program {what}")),
+                _ => {
+                    let (took, folder) = (began.elapsed(), folder.map(Path::to_owned));
+                    let mut report = Report { mode, why, first, took, repeated: None, shrunk: None, folder };
+                    test.logs_network = (false, false);
+                    test.follow_up(&mut report, mode.driver(), progress)?;
+                    return Ok(report);
+                }
+            };
+            test.mode = Some(mode);
+        }
+    }
+
+    /// Plays and judges a plan once, and writes its files if there is a folder.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn play(
+        &self,
+        plan: &Plan,
+        start: Option<Start<'_>>,
+        folder: Option<&Path>,
+        progress: &dyn Fn(&str),
+    ) -> io::Result<Judged> {
+        let logs = folder.map(files::prepare).transpose()?;
+        let run = self.run(plan, start, logs.as_deref(), &|second| progress(&format!("running: {second} s")));
+        progress("checking");
+        let (verdict, mut findings) = self.judge(&run);
+        let jumps = |action: &Action| matches!(action, Action::Fault(Fault::Clock(..), _));
+        if start.is_none() && plan.items.iter().any(|item| jumps(&item.action)) {
+            findings.notes.push("no clock jumped, because clocks are real in this mode".into());
+        }
+        let log =
+            run.broken.as_ref().zip(logs).map(|(it, logs)| logs.join(format!("{}.log", self.nodes[it.node])));
+        let stderr = log.map(|log| files::last_lines(&log)).unwrap_or_default();
+        let judged = Judged { plan: plan.clone(), run, verdict, findings, stderr };
+        if let Some(folder) = folder {
+            progress("writing files");
+            files::write(self, &judged, folder)?;
+        }
+        Ok(judged)
+    }
+
+    /// Runs a failure in virtual time again, and shrinks it if it repeats.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn follow_up(
+        &self,
+        report: &mut Report,
+        start: Option<Start<'_>>,
+        progress: &dyn Fn(&str),
+    ) -> io::Result<()> {
+        let Some(failure) = report.first.failure().filter(|_| start.is_some()) else { return Ok(()) };
+        let folder = report.folder.as_ref().map(|folder| folder.join(files::SHRUNK));
+        // Some programs act differently when stderr is no file, so all runs get one.
+        let scratch = report.folder.as_ref().map(|folder| folder.join(files::SCRATCH));
+        let again = |plan: &Plan| {
+            let logs = scratch.as_deref().filter(|logs| fs::create_dir_all(logs).is_ok());
+            let run = self.run(plan, start, logs, &|_| {});
+            let _ = logs.map(fs::remove_dir_all);
+            let (verdict, findings) = self.judge(&run);
+            Judged { plan: plan.clone(), run, verdict, findings, stderr: Vec::new() }
+        };
+        progress("running the failing seed again");
+        let second = again(&report.first.plan);
+        report.repeated = Some(match second.fails_with(&failure) {
+            true if second.run.digest == report.first.run.digest => Repeated::Exactly,
+            true => Repeated::Alike,
+            false => Repeated::No,
+        });
+        if report.repeated == Some(Repeated::No) || self.shrink_for.is_zero() {
+            return Ok(());
+        }
+        let (began, played) = (Instant::now(), Plan { items: second.run.played, end: report.first.plan.end });
+        let mut least = played.items.len();
+        let plan = shrink(played, &mut |plan| {
+            progress(&format!("shrinking: {least} requests and faults are left"));
+            let fails = (began.elapsed() < self.shrink_for).then(|| again(plan).fails_with(&failure))?;
+            least = if fails { plan.items.len() } else { least };
+            Some(fails)
+        });
+        if plan != report.first.plan {
+            let shrunk = self.play(&plan, start, folder.as_deref(), progress)?;
+            report.shrunk = Some(shrunk).filter(|shrunk| shrunk.fails_with(&failure));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,46 @@
+//! Tests nodes in any language by the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom): JSON lines on stdin and stdout.
+//!
+//! A [`Test`] draws a [`Plan`] of requests and faults from its seed. [`Test::run`] plays the plan against the programs and returns a
+//! [`Run`], and [`Test::judge`] checks the clients' calls. [`Test::investigate`] does all that, chooses the [`Mode`], and repeats and
+//! shrinks a failure. `docs/any-language.md` in Synod's repository is the guide.
+#![warn(missing_docs)]
+
+// These modules describe a test.
+mod random;
+mod topology;
+mod nemesis;
+mod plan;
+mod test;
+
+// These modules run it.
+mod message;
+mod call;
+mod services;
+mod network;
+mod host;
+mod trace;
+mod engine;
+
+// These modules judge it, and report.
+pub mod workloads;
+mod verdict;
+mod shrink;
+mod investigate;
+mod files;
+mod report;
+pub mod command;
+
+pub use call::{Call, Outcome};
+pub use engine::{Broken, Run, Traffic};
+pub use host::{Mode, Start};
+pub use investigate::{Judged, Repeated, Report};
+pub use nemesis::{Fault, Nemesis};
+pub use network::Latency;
+pub use plan::{Action, Plan, Planned};
+pub use random::Random;
+pub use services::Services;
+pub use synod_programs as programs;
+pub use test::Test;
+pub use topology::Topology;
+pub use verdict::{Finding, Findings, Verdict};
+pub use workloads::Workload;

@@ -1,0 +1,68 @@
+//! Reads the lines that nodes print.
+use std::{borrow::Cow, sync::Arc};
+
+use serde::Deserialize;
+use serde_json::{Value, value::RawValue};
+
+/// A message with its body as text, because most bodies are only passed on.
+#[derive(Clone, Debug)]
+pub(crate) struct Message {
+    pub(crate) src: String,
+    pub(crate) dest: String,
+    pub(crate) body: Arc<str>,
+}
+
+#[derive(Deserialize)]
+struct Envelope<'a> {
+    #[serde(borrow)]
+    src: Cow<'a, str>,
+    #[serde(borrow)]
+    dest: Cow<'a, str>,
+    #[serde(borrow)]
+    body: &'a RawValue,
+}
+
+/// The fields of a body that the protocol reserves.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Head {
+    #[serde(rename = "type")]
+    pub(crate) kind: Value,
+    pub(crate) in_reply_to: Value,
+    pub(crate) code: Value,
+}
+
+impl Head {
+    pub(crate) fn of(body: &str) -> Head {
+        serde_json::from_str(body).unwrap_or_default()
+    }
+}
+
+impl Message {
+    /// The error completes the sentence "n1 printed a line that …".
+    pub(crate) fn read(line: &str) -> Result<Message, String> {
+        let line = line.trim_start_matches(['\u{feff}', ' ']);
+        match serde_json::from_str::<Envelope<'_>>(line) {
+            Ok(Envelope { src, dest, body }) if line.starts_with('{') && body.get().starts_with('{') => {
+                Ok(Message { src: src.into(), dest: dest.into(), body: body.get().into() })
+            }
+            Err(error) if !error.is_data() || !line.starts_with('{') => {
+                Err("is not JSON (stdout takes one message on each line, so log to stderr)".into())
+            }
+            _ => Err("is no message (that needs the strings `src` and `dest`, and the object `body`)".into()),
+        }
+    }
+
+    pub(crate) fn line(&self, id: u64) -> String {
+        let Message { src, dest, body } = self;
+        format!(r#"{{"id":{id},"src":"{src}","dest":"{dest}","body":{body}}}"#)
+    }
+}
+
+/// Cuts a text for a report.
+pub(crate) fn brief(text: &str) -> String {
+    match text.char_indices().nth(200) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

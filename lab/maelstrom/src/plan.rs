@@ -1,0 +1,122 @@
+//! The requests and faults of a test, as a list that can be shrunk, saved and played again.
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{Fault, Random, Test, random::purpose};
+
+const SCHEMA: &str = "synod.plan/1";
+/// No time in a plan is later than a day.
+const LATEST: u64 = 86_400_000_000;
+
+/// All that happens to the nodes from outside. Times are microseconds since all nodes were initialised.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Plan {
+    /// The requests and faults, in any order.
+    pub items: Vec<Planned>,
+    /// The time at which requests and faults end. The final reads follow, if the workload has any.
+    pub end: u64,
+}
+
+/// A request or a fault, with its time.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Planned {
+    /// The time at which it begins.
+    pub at: u64,
+    /// The request or fault.
+    pub action: Action,
+}
+
+/// What a plan can do.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Action {
+    /// A client makes a request. If that client is waiting for a reply, the next free one does; if all wait, nobody does.
+    Request(usize, Value),
+    /// A fault lasts until this time.
+    Fault(Fault, u64),
+}
+
+pub(crate) fn micros(time: Duration) -> u64 {
+    time.as_micros() as u64
+}
+
+impl Plan {
+    /// Draws requests at the test's rate, and for each class of faults a series of faults with calm times between them.
+    pub fn draw(test: &Test) -> Plan {
+        let (end, mut items) = (micros(test.time_limit), Vec::new());
+        for &class in &test.nemeses {
+            let (mut random, mut at) = (Random::new(test.seed, &[purpose::FAULTS, class as u64]), 0);
+            // The first fault comes within the first half, so that no short test passes for lack of faults.
+            let mut calm = test.nemesis_interval.min(test.time_limit / 4);
+            loop {
+                at += micros(random.around(calm));
+                if at >= end {
+                    break;
+                }
+                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval)));
+                let fault = class.draw(test.nodes.len(), &mut random);
+                items.push(Planned { at, action: Action::Fault(fault, until) });
+                (at, calm) = (until, test.nemesis_interval);
+            }
+        }
+        let mut random = Random::new(test.seed, &[purpose::REQUESTS]);
+        let (mut requests, mut at) = (test.workload.requests(test), Duration::ZERO);
+        while test.rate > 0.0 && at < test.time_limit {
+            let client = random.below(test.clients);
+            items.push(Planned { at: micros(at), action: Action::Request(client, requests(&mut random)) });
+            at += random.around(Duration::from_secs_f64(1.0 / test.rate));
+        }
+        Plan { items, end }
+    }
+
+    /// Returns the text of a plan file, with a line for each item.
+    pub(crate) fn to_json(&self, workload: &str) -> String {
+        let items: Vec<String> =
+            self.items.iter().map(|item| serde_json::to_string(item).unwrap_or_default()).collect();
+        let (end, items) = (self.end, items.join(",\n"));
+        format!(
+            "{{\"schema\":\"{SCHEMA}\",\"workload\":\"{workload}\",\"end\":{end},\"items\":[\n{items}\n]}}\n"
+        )
+    }
+
+    /// Reads a plan file, and checks that it fits the test.
+    ///
+    /// # Errors
+    /// The text is no plan, or is one for another workload or a larger cluster.
+    pub fn read(text: &str, test: &Test) -> Result<Plan, String> {
+        let text = text.trim_start_matches('\u{feff}');
+        let file: Value = serde_json::from_str(text).map_err(|error| format!("this is not JSON: {error}"))?;
+        if file["schema"] != SCHEMA {
+            return Err(format!("this is no {SCHEMA} file; name the plan.json of a shrunk failure"));
+        }
+        if file["workload"] != test.workload.name() {
+            return Err(format!("this plan is for the workload {}; pass that to -w", file["workload"]));
+        }
+        let plan: Plan = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        if plan.end > LATEST {
+            return Err("the plan is longer than a day".into());
+        }
+        for (number, Planned { at, action }) in plan.items.iter().enumerate() {
+            let fits = match action {
+                Action::Request(client, body) => *client < test.clients && body["type"].is_string(),
+                Action::Fault(Fault::Delay(most) | Fault::Clock(_, most), _) if *most as u64 > LATEST => {
+                    false
+                }
+                Action::Fault(fault, until) => {
+                    until >= at && fault.nodes().iter().all(|node| *node < test.nodes.len())
+                }
+            };
+            if !fits || *at > plan.end {
+                return Err(format!(
+                    "item {} does not fit {} nodes, {} clients and the plan's end; use the options of the test that wrote the plan",
+                    number + 1,
+                    test.nodes.len(),
+                    test.clients
+                ));
+            }
+        }
+        Ok(plan)
+    }
+}

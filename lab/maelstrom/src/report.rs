@@ -1,0 +1,229 @@
+//! The result of a test, for people and as JSON.
+use std::{fmt::Write, io::ErrorKind, path::Path, time::Duration};
+
+use serde_json::{Map, Value, json};
+use synod_programs::Stopped;
+
+use crate::{
+    Broken, Finding, Judged, Mode, Repeated, Report, Test, Verdict, files,
+    message::brief,
+    verdict::{outcomes, quantiles},
+};
+
+/// A shrunk run is listed in full if it has at most so many calls and faults.
+const MOST_LISTED: usize = 40;
+
+impl Judged {
+    /// Returns the messages between servers, services included, for each request of a client.
+    pub fn messages_per_operation(&self) -> f64 {
+        self.run.traffic.servers as f64 / self.run.calls.len().max(1) as f64
+    }
+
+    /// Returns the median, 95th and 99th percentile and maximum of the time to a reply, in milliseconds.
+    pub fn latencies(&self) -> Value {
+        let answered = self.run.calls.iter().filter(|call| call.reply.is_some());
+        quantiles(&mut answered.map(|call| call.ended - call.began))
+    }
+
+    /// Returns the verdict with its reasons and the warnings.
+    pub fn explain(&self, test: &Test) -> String {
+        let mut text = String::new();
+        for doubt in &self.findings.doubts {
+            text += &self.finding("warning:", doubt);
+        }
+        for note in &self.findings.notes {
+            text += &format!("note: {note}\n");
+        }
+        for violation in &self.findings.violations {
+            text += &self.finding("✗", violation);
+        }
+        if let Some(broken) = &self.run.broken {
+            text += &format!(
+                "{} {}\n",
+                if self.verdict == Verdict::Broken { "✗" } else { "?" },
+                sentence(broken, test)
+            );
+            if let Some(input) = &broken.input {
+                text += &format!("  its last input: {}\n", brief(input));
+            }
+            if !self.stderr.is_empty() {
+                text += &format!("  the end of its stderr:\n    {}\n", self.stderr.join("\n    "));
+            }
+        } else if self.verdict == Verdict::Unknown {
+            text += &format!("? unknown: {}\n", self.findings.unknown.join("; "));
+        } else if self.verdict == Verdict::Valid {
+            text += "✓ valid\n";
+        }
+        text
+    }
+
+    fn finding(&self, mark: &str, Finding { kind, text, calls, count }: &Finding) -> String {
+        let times = if *count > 1 { format!(" ({count} times)") } else { String::new() };
+        let mut lines = format!("{mark} {kind}{times}: {}\n", text.replace('\n', "\n    "));
+        for &call in calls.iter().take(MOST_LISTED) {
+            let _ = writeln!(lines, "  {}", self.run.calls[call]);
+        }
+        lines
+    }
+
+    /// Lists the calls and faults in the order of their start.
+    fn story(&self) -> String {
+        let (mut text, mut faults) = (String::new(), self.run.faults.iter().peekable());
+        let mut faults_until = |text: &mut String, until: Duration| {
+            while let Some((at, what)) = faults.next_if(|(at, _)| *at <= until) {
+                let _ = writeln!(text, "  {:7.3} s  {what}", at.as_secs_f64());
+            }
+        };
+        for call in &self.run.calls {
+            faults_until(&mut text, call.began);
+            let _ = writeln!(text, "  {call}");
+        }
+        faults_until(&mut text, Duration::MAX);
+        text
+    }
+
+    fn json(&self, test: &Test) -> Value {
+        let findings = |all: &[Finding]| -> Value {
+            all.iter()
+                .map(|it| json!({"kind": it.kind, "text": it.text, "calls": it.calls, "count": it.count}))
+                .collect()
+        };
+        let mut operations = Map::new();
+        for (kind, [ok, failed, unknown]) in outcomes(&self.run.calls) {
+            operations.insert(kind.into(), json!({"ok": ok, "fail": failed, "unknown": unknown}));
+        }
+        let (traffic, broken) = (&self.run.traffic, self.run.broken.as_ref());
+        json!({
+            "verdict": format!("{:?}", self.verdict).to_lowercase(),
+            "violations": findings(&self.findings.violations),
+            "warnings": findings(&self.findings.doubts),
+            "unknown": self.findings.unknown,
+            "notes": self.findings.notes,
+            "broken": broken.map(|it| json!({"text": sentence(it, test), "input": it.input, "stderr": self.stderr})),
+            "operations": operations,
+            "messages": {"servers": traffic.servers, "services": traffic.services, "clients": traffic.clients},
+            "messages_per_operation": self.messages_per_operation(),
+            "latency_ms": self.latencies(),
+            "figures": self.findings.figures,
+            "seconds": self.run.length.as_secs_f64(),
+            "digest": format!("{:016x}", self.run.digest),
+        })
+    }
+}
+
+/// Says what is wrong with a node, and what to do.
+fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
+    let (node, program) = (&test.nodes[*node], Path::new(&test.command[0]));
+    let name = program.display();
+    let remedy = match why {
+        Stopped::NotStarted(error) => match error.kind() {
+            ErrorKind::NotFound if program.exists() => format!(
+                "; check the interpreter in the `#!` line of {name}, and that the line ends without a carriage return"
+            ),
+            ErrorKind::NotFound => format!("; there is no {name}, so check --bin"),
+            ErrorKind::PermissionDenied if program.is_dir() => format!("; {name} is a folder"),
+            ErrorKind::PermissionDenied => format!("; run `chmod +x {name}`"),
+            _ => format!("; if {name} is a script, begin it with a `#!` line"),
+        },
+        Stopped::Spins(_) => "; look for an endless loop, raise --step-timeout, or use --mode real".into(),
+        Stopped::Unsupported(_) => "; use --mode real".into(),
+        _ => String::new(),
+    };
+    format!("{node} {why}{remedy}").replace(char::is_control, " ")
+}
+
+fn in_words(quantiles: &Value) -> String {
+    let part = |(name, key): (&str, &str)| format!("{name} {} ms", quantiles[key].as_f64().unwrap_or(0.0));
+    [("median", "median"), ("95 %", "p95"), ("99 %", "p99"), ("max", "max")].map(part).join(", ")
+}
+
+impl Report {
+    /// Returns the report for a person. `again` returns the test's command line with more options.
+    pub fn text(&self, test: &Test, again: &dyn Fn(&[&str]) -> String) -> String {
+        let (first, mut text) = (&self.first, String::new());
+        let mut line = |name: &str, value: &str| text += &format!("{name:<11} {value}\n");
+        let (nodes, clients) = (test.nodes.len(), test.clients);
+        line(
+            "test",
+            &format!("{}, {nodes} nodes, {clients} clients, seed {}", test.workload.name(), test.seed),
+        );
+        let mode = match self.mode {
+            Mode::Virtual => "virtual time",
+            Mode::Stepped => "stepped, in virtual time",
+            Mode::Real => "real time",
+        };
+        line("mode", &format!("{mode}, {}", self.why));
+        if first.run.broken.is_none() {
+            let (length, took) = (first.run.length.as_secs_f64(), self.took.as_secs_f64());
+            line("time", &format!("{length:.1} s, which took {took:.1} s"));
+            for (place, (kind, [ok, failed, unknown])) in outcomes(&first.run.calls).into_iter().enumerate() {
+                line(
+                    if place == 0 { "operations" } else { "" },
+                    &format!("{kind}: {ok} ok, {failed} failed, {unknown} unknown"),
+                );
+            }
+            let faults = first.run.faults.iter().filter(|(_, what)| !what.starts_with("healed")).count();
+            if faults > 0 {
+                line("faults", &faults.to_string());
+            }
+            let (messages, each) = (first.run.traffic.servers, first.messages_per_operation());
+            line("messages", &format!("{messages} between servers, {each:.2} per operation"));
+            line("latency", &in_words(&first.latencies()));
+            if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
+                line("stable", &in_words(stable));
+            }
+        }
+        if let Some(folder) = &self.folder {
+            line(
+                "files",
+                &format!("{}: film.html, history.jsonl, {}/ and others", folder.display(), files::LOGS),
+            );
+        }
+        text += &format!("\n{}", first.explain(test));
+        text += match self.repeated {
+            Some(Repeated::Exactly) => {
+                "\nThe failure is repeatable: a second run of the seed was the same, byte for byte.\n"
+            }
+            Some(Repeated::Alike) => {
+                "\nA second run of the seed failed too, but differently: the program uses files or another source of chance.\n"
+            }
+            Some(Repeated::No) => {
+                "\nA second run of the seed did not fail in this way: the program uses files or another source of chance.\n"
+            }
+            None if self.mode == Mode::Real && first.verdict == Verdict::Invalid => {
+                "\nIn real time the seed fixes only requests and faults, so the failure may not repeat.\n"
+            }
+            None => "",
+        };
+        let seed = test.seed.to_string();
+        if let Some(shrunk) = &self.shrunk {
+            let (from, to) = (first.run.played.len(), shrunk.plan.items.len());
+            text += &format!("\nShrunk from {from} requests and faults to {to}:\n");
+            if shrunk.run.calls.len() + shrunk.run.faults.len() <= MOST_LISTED {
+                text += &shrunk.story();
+            }
+            text += &shrunk.explain(test);
+            if let Some(folder) = self.folder.as_ref().map(|folder| folder.join(files::SHRUNK)) {
+                let again =
+                    again(&["--seed", &seed, "--replay", &folder.join("plan.json").to_string_lossy()]);
+                text += &format!("\nfiles       {}\nagain       {again}\n", folder.display());
+            }
+        } else if first.verdict == Verdict::Invalid {
+            text += &format!("again       {}\n", again(&["--seed", &seed]));
+        }
+        text
+    }
+
+    /// Returns the report for a program.
+    pub fn json(&self, test: &Test) -> Value {
+        let mut json = self.first.json(test);
+        json["schema"] = "synod.maelstrom/1".into();
+        json["workload"] = test.workload.name().into();
+        json["seed"] = test.seed.into();
+        json["mode"] = format!("{:?}", self.mode).to_lowercase().into();
+        json["mode_reason"] = self.why.as_str().into();
+        json["repeated"] = self.repeated.map(|it| format!("{it:?}").to_lowercase()).into();
+        json["shrunk"] = self.shrunk.as_ref().map(|shrunk| shrunk.json(test)).into();
+        json
+    }
+}

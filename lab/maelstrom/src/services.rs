@@ -1,0 +1,120 @@
+//! The stores and the timestamp oracle that nodes can use.
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use crate::{Random, random::purpose};
+
+/// `seq-kv` may answer from so many of its latest states.
+const STATES_KEPT: usize = 32;
+
+/// The state of all services.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Services {
+    random: Random,
+    /// The values of each key of each service.
+    keys: BTreeMap<(usize, String), Versions>,
+    /// The number of changes to each service.
+    changes: [usize; 4],
+    /// The latest state of `seq-kv` that each node has seen.
+    seen: Vec<usize>,
+}
+
+/// Values with the number of the change that wrote them. `seq-kv` keeps recent ones in order, and `lww-kv` one for each replica.
+type Versions = Vec<(usize, Option<Value>)>;
+
+impl Services {
+    /// The names of the services, which [`Services::serve`] takes by their index.
+    pub const NAMES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
+
+    /// Returns empty services for a cluster of this size.
+    pub fn new(seed: u64, nodes: usize) -> Services {
+        let random = Random::new(seed, &[purpose::SERVICES]);
+        Services { random, keys: BTreeMap::new(), changes: [0; 4], seen: vec![0; nodes] }
+    }
+
+    /// Returns the body of the reply to a node's request.
+    pub fn serve(&mut self, service: usize, node: usize, request: &Value) -> Value {
+        let mut reply = self.answer(service, node, request);
+        if let Some(id) = request.get("msg_id") {
+            reply["in_reply_to"] = id.clone();
+        }
+        reply
+    }
+
+    fn answer(&mut self, service: usize, node: usize, request: &Value) -> Value {
+        let (name, changes) = (Services::NAMES[service], &mut self.changes[service]);
+        let needs: &[&str] = match (name, request["type"].as_str().unwrap_or_default()) {
+            ("lin-tso", "ts") => {
+                *changes += 1;
+                return json!({"type": "ts_ok", "ts": *changes - 1});
+            }
+            ("lin-tso", _) => return error(10, "lin-tso supports only ts"),
+            (_, "read") => &["key"],
+            (_, "write") => &["key", "value"],
+            (_, "cas") => &["key", "from", "to"],
+            _ => return error(10, &format!("{name} supports only read, write and cas")),
+        };
+        // Libraries for Go leave out a `from` that is nil, as one is with `create_if_not_exists`.
+        if let Some(missing) = needs.iter().find(|it| **it != "from" && request.get(**it).is_none()) {
+            return error(12, &format!("the request has no `{missing}`"));
+        }
+        let replicas = if name == "lww-kv" { 2 } else { 1 };
+        let versions = self.keys.entry((service, request["key"].to_string()));
+        let versions = versions.or_insert_with(|| vec![(0, None); replicas]);
+        let mut place = versions.len() - 1;
+        if name == "lww-kv" {
+            place = self.random.below(2);
+            // The replica has heard from the other one since the last request in a third of the cases.
+            if self.random.below(3) == 0 && versions[1 - place].0 > versions[place].0 {
+                versions[place] = versions[1 - place].clone();
+            }
+        } else if name == "seq-kv" {
+            // A request that changes nothing may take effect in any state that its node has not yet left behind.
+            let oldest = self.seen[node].max(changes.saturating_sub(STATES_KEPT - 1));
+            let state = oldest + self.random.below(*changes - oldest + 1);
+            let then = versions.iter().rfind(|(change, _)| *change <= state).and_then(|it| it.1.as_ref());
+            if let (reply, None) = apply(request, then) {
+                self.seen[node] = state;
+                return reply;
+            }
+        }
+        let (reply, written) = apply(request, versions[place].1.as_ref());
+        // A blind write to `lww-kv` must win over the other replica, even if it changes nothing here.
+        let is_blind = name == "lww-kv" && request["type"] == "write";
+        if let Some(value) = written.or(is_blind.then(|| &request["value"])) {
+            *changes += 1;
+            let version = (*changes, Some(value.clone()));
+            if name == "seq-kv" {
+                versions.drain(..versions.len().saturating_sub(STATES_KEPT));
+                versions.push(version);
+            } else {
+                versions[place] = version;
+            }
+        }
+        if name == "seq-kv" {
+            self.seen[node] = *changes;
+        }
+        reply
+    }
+}
+
+/// Returns the reply of a register that holds `held`, and its new value if that differs.
+fn apply<'a>(request: &'a Value, held: Option<&Value>) -> (Value, Option<&'a Value>) {
+    let changed = |value: &'a Value| Some(value).filter(|value| held != Some(value));
+    match (request["type"].as_str(), held) {
+        (Some("read"), Some(value)) => (json!({"type": "read_ok", "value": value}), None),
+        (Some("write"), _) => (json!({"type": "write_ok"}), changed(&request["value"])),
+        (Some("cas"), Some(value)) if *value != request["from"] => {
+            (error(22, &format!("expected {}, but the key holds {value}", request["from"])), None)
+        }
+        (Some("cas"), _) if held.is_some() || request["create_if_not_exists"] == true => {
+            (json!({"type": "cas_ok"}), changed(&request["to"]))
+        }
+        _ => (error(20, "key does not exist"), None),
+    }
+}
+
+fn error(code: u64, text: &str) -> Value {
+    json!({"type": "error", "code": code, "text": text})
+}

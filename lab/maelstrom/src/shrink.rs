@@ -1,0 +1,76 @@
+//! Removes requests and faults from a plan for as long as it still fails (delta debugging).
+use crate::{Action, Plan};
+
+/// A plan keeps this many microseconds before its first item, so that the nodes can elect a leader, and after its last one.
+const MARGINS: [u64; 2] = [1_000, 2_000_000];
+
+/// Returns the smallest failing plan that was found. `fails` returns `None` when the time for shrinking is over.
+pub(crate) fn shrink(plan: Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Plan {
+    let mut best = plan;
+    let _ = search(&mut best, fails);
+    best
+}
+
+fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Option<()> {
+    let mut attempt = |best: &mut Plan, plan: Plan| {
+        let is_better = plan != *best && fails(&plan)?;
+        if is_better {
+            *best = plan;
+        }
+        Some(is_better)
+    };
+    let is_fault = |action: &Action| matches!(action, Action::Fault(..));
+    // A failure that needs no fault has the simplest explanation.
+    let items = best.items.iter().filter(|item| !is_fault(&item.action)).cloned().collect();
+    attempt(best, Plan { items, end: best.end })?;
+    let mut size = best.items.len().div_ceil(2).max(1);
+    loop {
+        // Later items go first, because they cannot have caused what came before them.
+        let (mut end, before) = (best.items.len(), best.items.len());
+        while end > 0 {
+            let start = end.saturating_sub(size);
+            let mut place = 0;
+            let mut plan = best.clone();
+            // Faults are few and mostly needed, so they are only tried one by one.
+            plan.items.retain(|item| {
+                place += 1;
+                !(start + 1..=end).contains(&place) || size > 1 && is_fault(&item.action)
+            });
+            attempt(best, plan)?;
+            end = start;
+        }
+        if size == 1 && best.items.len() == before {
+            break;
+        }
+        size = size.min(best.items.len()).div_ceil(2).max(1);
+    }
+    for margin in MARGINS {
+        if attempt(best, cut_short(best, margin))? {
+            break;
+        }
+    }
+    for margin in MARGINS {
+        if attempt(best, moved_up(best, margin))? {
+            break;
+        }
+    }
+    Some(())
+}
+
+/// Ends the plan, and the faults that still last, soon after its last item begins.
+fn cut_short(plan: &Plan, margin: u64) -> Plan {
+    let last = plan.items.iter().map(|item| item.at).max().unwrap_or(0);
+    Plan { items: plan.items.clone(), end: plan.end.min(last + margin) }
+}
+
+fn moved_up(plan: &Plan, margin: u64) -> Plan {
+    let by = plan.items.iter().map(|item| item.at).min().unwrap_or(0).saturating_sub(margin);
+    let mut plan = Plan { items: plan.items.clone(), end: plan.end - by };
+    for item in &mut plan.items {
+        item.at -= by;
+        if let Action::Fault(_, until) = &mut item.action {
+            *until -= by;
+        }
+    }
+    plan
+}

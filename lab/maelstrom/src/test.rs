@@ -1,0 +1,72 @@
+//! The settings of a test.
+use std::{ffi::OsString, rc::Rc, time::Duration};
+
+use crate::{Latency, Mode, Nemesis, Topology, Workload};
+
+/// A program, a workload, a cluster and its faults.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Test {
+    /// The program and its arguments. The list is never empty.
+    pub command: Vec<OsString>,
+    /// The requests and their checker.
+    pub workload: Rc<dyn Workload>,
+    /// The names of the nodes. The list is never empty.
+    pub nodes: Vec<String>,
+    /// The number of clients, at least 1. Client `i` talks to node `i` modulo the number of nodes.
+    pub clients: usize,
+    /// The seed of requests, faults, delays and, in virtual time, the programs' random numbers.
+    pub seed: u64,
+    /// The mode, or `None` for the best one that works.
+    pub mode: Option<Mode>,
+    /// The time during which clients make requests.
+    pub time_limit: Duration,
+    /// The requests per second, over all clients.
+    pub rate: f64,
+    /// The mean latency between nodes, and between a node and a service.
+    pub latency: Duration,
+    /// The distribution of the latency.
+    pub latency_distribution: Latency,
+    /// The classes of faults.
+    pub nemeses: Vec<Nemesis>,
+    /// The mean length of a fault, and of the time between two faults of a class.
+    pub nemesis_interval: Duration,
+    /// The neighbours that the broadcast workload suggests.
+    pub topology: Topology,
+    /// The least fraction of requests that must be served.
+    pub availability: Option<f64>,
+    /// Whether [doubts](crate::Findings::doubts) count as violations.
+    pub is_strict: bool,
+    /// The real time that a program may spend on one input in virtual time.
+    pub step_timeout: Duration,
+    /// The real time for shrinking a failure.
+    pub shrink_for: Duration,
+    /// Whether the first run prints each message on stderr as it is sent, and as it is received.
+    pub logs_network: (bool, bool),
+}
+
+impl Test {
+    /// Returns a test with Maelstrom's defaults, and the nodes `n0`, `n1`, …
+    pub fn new(command: Vec<OsString>, workload: Rc<dyn Workload>, nodes: usize) -> Test {
+        Test {
+            command,
+            workload,
+            nodes: (0..nodes).map(|node| format!("n{node}")).collect(),
+            clients: nodes,
+            seed: 0,
+            mode: None,
+            time_limit: Duration::from_secs(60),
+            rate: 5.0,
+            latency: Duration::ZERO,
+            latency_distribution: Latency::Constant,
+            nemeses: Vec::new(),
+            nemesis_interval: Duration::from_secs(10),
+            topology: Topology::Grid,
+            availability: None,
+            is_strict: false,
+            step_timeout: Duration::from_secs(10),
+            shrink_for: Duration::from_secs(20),
+            logs_network: (false, false),
+        }
+    }
+}

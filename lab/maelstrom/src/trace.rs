@@ -1,0 +1,167 @@
+//! Records a run as the steps that films and spans are made from.
+use std::{
+    borrow::Cow,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::Error as _};
+use serde_json::{Value, value::RawValue};
+use synod_protocol::{
+    Answer, Caller, Effect, Effects, Input, Never, Node, NodeId, PacketId, Place, Step, Time, What,
+};
+use synod_telemetry::Narrator;
+
+use crate::{Outcome, call::in_brief, message::Head};
+
+/// A trace keeps this many steps, and this many bytes of messages, from the start of the run.
+const MOST_STEPS: usize = 50_000;
+const MOST_BYTES: usize = 16 << 20;
+/// A program that makes up a new type for each message gets this many names.
+const MOST_KINDS: usize = 256;
+
+/// The types of a trace. No value of this type exists, because the nodes are other processes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Foreign {}
+
+impl Node for Foreign {
+    type Config = ();
+    type Message = Body;
+    type Timer = Timer;
+    type Request = Body;
+    type Response = Body;
+    type Event = Never;
+    type Record = Never;
+    type Durable = ();
+    type View = ();
+
+    fn boot(_: NodeId, (): &(), (): (), _: &mut Effects<Self>) -> Self {
+        unreachable!("no harness is given this type")
+    }
+    fn on_message(&mut self, _: NodeId, _: &Body, _: &mut Effects<Self>) {}
+    fn on_timer(&mut self, _: Timer, _: &mut Effects<Self>) {}
+    fn on_request(&mut self, _: Caller, _: &Body, _: &mut Effects<Self>) {}
+    fn view(&self) {}
+}
+
+/// The cause of output that does not answer an input at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Timer {
+    Wakes,
+}
+
+/// The body of a message, as JSON.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Body(pub(crate) Arc<str>);
+
+impl Serialize for Body {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        RawValue::from_string(self.0.to_string()).map_err(S::Error::custom)?.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Body {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Body, D::Error> {
+        Ok(Body(Value::deserialize(deserializer)?.to_string().into()))
+    }
+}
+
+impl synod_protocol::Message for Body {
+    /// The trait asks for a static name, so each type is leaked once.
+    fn kind(&self) -> &'static str {
+        static KINDS: Mutex<Vec<&'static str>> = Mutex::new(Vec::new());
+        let mut kinds = KINDS.lock().unwrap_or_else(PoisonError::into_inner);
+        match Head::of(&self.0).kind {
+            Value::String(kind) => match kinds.iter().find(|known| **known == kind) {
+                Some(known) => known,
+                None if kinds.len() < MOST_KINDS && kind.len() < 100 => {
+                    kinds.push(kind.leak());
+                    kinds[kinds.len() - 1]
+                }
+                None => "message",
+            },
+            _ => "message",
+        }
+    }
+}
+
+/// The first steps of a run.
+#[derive(Debug, Default)]
+pub(crate) struct Trace {
+    pub(crate) steps: Vec<Step<'static, Foreign>>,
+    /// The number of steps of the whole run.
+    pub(crate) length: u64,
+    /// The nodes, and then the services in the order of their first use.
+    pub(crate) names: Vec<String>,
+    bytes: usize,
+}
+
+impl Trace {
+    /// Returns the number of the step.
+    pub(crate) fn push(&mut self, at: Duration, place: Place, what: What<'static, Foreign>) -> u64 {
+        if self.steps.len() as u64 == self.length && self.steps.len() < MOST_STEPS && self.bytes < MOST_BYTES
+        {
+            for effect in what.effects() {
+                if let Effect::Send(_, body) | Effect::Reply(_, Answer::Done(body)) = effect {
+                    self.bytes += body.0.len();
+                }
+            }
+            self.steps.push(Step { number: self.length, at: Time::ZERO.after(at), place, what });
+        }
+        self.length += 1;
+        self.length - 1
+    }
+
+    pub(crate) fn booted(&mut self, at: Duration, node: NodeId) {
+        let (clock, effects) = (Time::ZERO.after(at), Cow::Owned(Vec::new()));
+        self.push(
+            at,
+            Place::Node(node),
+            What::Booted { clock, records: 0, effects, view: (), durable: None },
+        );
+    }
+
+    pub(crate) fn handled(
+        &mut self,
+        at: Duration,
+        node: NodeId,
+        input: Option<(PacketId, Input<Foreign>)>,
+        effects: Vec<Effect<Foreign>>,
+    ) -> u64 {
+        let (packet, input) = input.map_or((None, Input::Timer(Timer::Wakes)), |(id, it)| (Some(id), it));
+        let (clock, input, effects) = (Time::ZERO.after(at), Cow::Owned(input), Cow::Owned(effects));
+        self.push(at, Place::Node(node), What::Handled { clock, packet, input, effects, view: () })
+    }
+
+    /// Returns the id of a node or service. A service gets one when it is first used, so that films have no empty lanes.
+    pub(crate) fn id(&mut self, at: Duration, name: &str) -> NodeId {
+        if let Some(place) = self.names.iter().position(|known| known == name) {
+            return NodeId(place as u32 + 1);
+        }
+        self.names.push(name.to_owned());
+        let id = NodeId(self.names.len() as u32);
+        self.booted(at, id);
+        id
+    }
+}
+
+/// Names the spans.
+pub(crate) struct Names<'a>(pub(crate) &'a [String]);
+
+impl Narrator<Foreign> for Names<'_> {
+    fn service(&self, node: NodeId) -> String {
+        self.0[node.0 as usize - 1].clone()
+    }
+
+    fn question(&self, message: &Body) -> Option<&'static str> {
+        Some(synod_protocol::Message::kind(message))
+    }
+
+    fn outcome(&self, response: &Body) -> &'static str {
+        if Outcome::of(&response.0) == Outcome::Ok { "done" } else { "error" }
+    }
+
+    fn request_title(&self, request: &Body) -> String {
+        in_brief(&serde_json::from_str(&request.0).unwrap_or_default())
+    }
+}

@@ -1,0 +1,183 @@
+//! What checkers find, and the checks that all workloads share.
+use std::time::Duration;
+
+use serde_json::{Map, Value};
+use synod_programs::Stopped;
+
+use crate::{Call, Outcome, Run, Test};
+
+/// The result of a test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// Every check passed.
+    Valid,
+    /// A check failed.
+    Invalid,
+    /// The run gives no grounds for either.
+    Unknown,
+    /// A node could not be started, ended, or broke the protocol.
+    Broken,
+}
+
+/// One kind of error, with its first example.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// The kind, such as "lost value". Shrinking keeps it.
+    pub kind: String,
+    /// A sentence about the first example. Further lines may follow.
+    pub text: String,
+    /// The indices of the calls that show the first example.
+    pub calls: Vec<usize>,
+    /// The number of examples.
+    pub count: usize,
+}
+
+/// All that the checkers say about a run.
+#[derive(Clone, Debug, Default)]
+pub struct Findings {
+    /// The errors that make the run invalid.
+    pub violations: Vec<Finding>,
+    /// The errors that Maelstrom lets pass. They are warnings, unless the test [is strict](Test::is_strict).
+    pub doubts: Vec<Finding>,
+    /// The reasons why the run proves too little to be called valid.
+    pub unknown: Vec<String>,
+    /// Remarks that change no verdict.
+    pub notes: Vec<String>,
+    /// The workload's own numbers.
+    pub figures: Map<String, Value>,
+    /// The calls in the format of `synod lin`, if that can check them.
+    pub for_lin: Option<String>,
+}
+
+fn add(findings: &mut Vec<Finding>, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+    match findings.iter_mut().find(|finding| finding.kind == kind) {
+        Some(finding) => finding.count += 1,
+        None => findings.push(Finding { kind: kind.into(), text: text(), calls: calls.into(), count: 1 }),
+    }
+}
+
+impl Findings {
+    /// Adds a violation. Only the first one of a kind is put into words.
+    pub fn violate(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+        add(&mut self.violations, kind, calls, text);
+    }
+
+    /// Adds a doubt.
+    pub fn doubt(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+        add(&mut self.doubts, kind, calls, text);
+    }
+
+    /// Adds the violation that a reply lacks a field or has one of the wrong type. `expected` is like "an integer `value`".
+    pub fn malformed(&mut self, call: usize, expected: &str) {
+        self.violate("malformed reply", &[call], &|| format!("the reply needs {expected}"));
+    }
+}
+
+impl Test {
+    /// Checks a run.
+    pub fn judge(&self, run: &Run) -> (Verdict, Findings) {
+        let mut findings = Findings::default();
+        if let Some((first, count)) = &run.strays {
+            findings.notes.push(format!("clients ignored {count} of the replies; {first}"));
+        }
+        match run.broken.as_ref().map(|broken| &broken.why) {
+            // A slow machine can cause these, so they say nothing against the program.
+            Some(Stopped::Spins(_) | Stopped::Unsupported(_)) => return (Verdict::Unknown, findings),
+            Some(_) => return (Verdict::Broken, findings),
+            None => {}
+        }
+        self.check_calls(&run.calls, &mut findings);
+        self.check_progress(&run.calls, &mut findings);
+        if run.traffic.wakes > 10_000 + 10 * (run.traffic.servers + run.traffic.clients) {
+            let wakes = run.traffic.wakes;
+            findings
+                .notes
+                .push(format!("timers woke the nodes {wakes} times; the test is faster if they poll less"));
+        }
+        let verdict = match (&findings.violations[..], &findings.unknown[..]) {
+            ([], []) => Verdict::Valid,
+            ([], _) => Verdict::Unknown,
+            _ => Verdict::Invalid,
+        };
+        (verdict, findings)
+    }
+
+    /// Checks the form of the replies, and then what the workload promises.
+    pub fn check_calls(&self, calls: &[Call], findings: &mut Findings) {
+        for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.reply.is_some()) {
+            let (body, kind) = (call.body(), call.kind());
+            if body["type"] == "error" {
+                if !body["code"].is_u64() {
+                    findings.malformed(index, "an integer `code`");
+                }
+            } else if body["type"] != format!("{kind}_ok") {
+                findings.malformed(index, &format!("the type `{kind}_ok` or `error`"));
+            } else if let Some(fields) = self.workload.reply_fields(kind) {
+                if let Some(missing) = fields.iter().find(|field| body.get(**field).is_none()) {
+                    findings.malformed(index, &format!("the field `{missing}`"));
+                }
+                let is_known =
+                    |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
+                let mut names = body.as_object().into_iter().flat_map(Map::keys);
+                if let Some(extra) = names.find(|name| !is_known(name)) {
+                    let text = || format!("Maelstrom would refuse the field `{extra}` in this reply");
+                    findings.doubt("extra field", &[index], &text);
+                }
+            }
+        }
+        // The checkers could not tell what a malformed reply means.
+        if findings.violations.is_empty() {
+            self.workload.check(calls, findings);
+        }
+        if self.is_strict {
+            findings.violations.append(&mut findings.doubts);
+        }
+    }
+
+    fn check_progress(&self, calls: &[Call], findings: &mut Findings) {
+        if calls.is_empty() {
+            return findings.unknown.push("no request was made; raise --rate or --time-limit".into());
+        }
+        let served = calls.iter().filter(|call| call.is_served()).count();
+        let availability = served as f64 / calls.len() as f64;
+        findings.figures.insert("availability".into(), availability.into());
+        if let Some(least) = self.availability.filter(|least| availability < *least) {
+            let first: Vec<usize> = calls.iter().position(|call| !call.is_served()).into_iter().collect();
+            let (all, percent) = (calls.len(), 100.0 * least);
+            let text = || format!("{served} of {all} requests were served, and {percent} % must be");
+            findings.violate("unavailable", &first, &text);
+        }
+        // A node that refuses everything breaks no safety property.
+        for (kind, [ok, ..]) in outcomes(calls) {
+            if ok == 0 {
+                findings.unknown.push(format!("no `{kind}` request succeeded"));
+            }
+        }
+    }
+}
+
+/// Counts the calls of each type that succeeded, failed, and have an unknown outcome.
+pub(crate) fn outcomes(calls: &[Call]) -> Vec<(&str, [u64; 3])> {
+    let mut counts: Vec<(&str, [u64; 3])> = Vec::new();
+    for call in calls {
+        let place = counts.iter().position(|(kind, _)| *kind == call.kind()).unwrap_or_else(|| {
+            counts.push((call.kind(), [0; 3]));
+            counts.len() - 1
+        });
+        counts[place].1[match call.outcome {
+            Outcome::Ok => 0,
+            Outcome::Failed(_) => 1,
+            Outcome::Unknown => 2,
+        }] += 1;
+    }
+    counts
+}
+
+/// Returns the median, the 95th and 99th percentile and the maximum in milliseconds, or null if there are no times.
+pub(crate) fn quantiles(times: &mut dyn Iterator<Item = Duration>) -> Value {
+    let mut micros: Vec<u64> = times.map(crate::plan::micros).collect();
+    micros.sort_unstable();
+    let Some(last) = micros.len().checked_sub(1) else { return Value::Null };
+    let at = |percent: usize| (micros[(micros.len() * percent / 100).min(last)] / 100) as f64 / 10.0;
+    serde_json::json!({"median": at(50), "p95": at(95), "p99": at(99), "max": at(100)})
+}

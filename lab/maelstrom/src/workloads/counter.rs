@@ -1,0 +1,80 @@
+//! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have an unknown outcome.
+use serde_json::json;
+
+use super::{Requests, Workload, check_final_reads, integer};
+use crate::{Call, Findings, Outcome, Test};
+
+/// Deltas are from `least` to 4.
+pub(super) struct Counter {
+    pub(super) least: i64,
+}
+
+impl Workload for Counter {
+    fn name(&self) -> &'static str {
+        if self.least == 0 { "g-counter" } else { "pn-counter" }
+    }
+
+    fn requests(&self, _: &Test) -> Requests {
+        let least = self.least;
+        Box::new(move |random| match random.below(2) {
+            0 => json!({"type": "read"}),
+            _ => json!({"type": "add", "delta": least + random.below((5 - least) as usize) as i64}),
+        })
+    }
+
+    fn has_final_reads(&self) -> bool {
+        true
+    }
+
+    fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
+        Some(if kind == "read" { &["value"] } else { &[] })
+    }
+
+    fn check(&self, calls: &[Call], findings: &mut Findings) {
+        // The counter may be `lowest + i` wherever `possible[i]` is true.
+        let (mut lowest, mut possible) = (0, vec![true]);
+        for call in calls.iter().filter(|call| call.kind() == "add") {
+            let Some(delta) = integer(&call.request["delta"]).filter(|delta| (-1000..=1000).contains(delta))
+            else {
+                return findings.unknown.push("the plan has a delta that is not from -1000 to 1000".into());
+            };
+            match call.outcome {
+                Outcome::Ok => lowest += delta,
+                Outcome::Failed(_) => {}
+                Outcome::Unknown => {
+                    let size = delta.unsigned_abs() as usize;
+                    lowest += delta.min(0);
+                    possible.resize(possible.len() + size, false);
+                    for place in (size..possible.len()).rev() {
+                        possible[place] |= possible[place - size];
+                    }
+                }
+            }
+        }
+        let mut first_final = None;
+        for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("read")) {
+            let Some(value) = integer(&call.body()["value"]) else {
+                return findings.malformed(index, "an integer `value`");
+            };
+            if !call.is_final {
+                continue;
+            }
+            let place = value.checked_sub(lowest).and_then(|place| usize::try_from(place).ok());
+            if place.and_then(|place| possible.get(place)) != Some(&true) {
+                let sum = match possible.len() {
+                    1 => format!("add up to {lowest}"),
+                    sums => {
+                        format!("cannot add up to that (they give {lowest} to {})", lowest + sums as i64 - 1)
+                    }
+                };
+                let text = || format!("{} ends with {value}, and the deltas {sum}", call.node_name);
+                findings.violate("wrong sum", &[index], &text);
+            }
+            let (first, first_value) = *first_final.get_or_insert((index, value));
+            if value != first_value {
+                findings.doubt("divergence", &[first, index], &|| "two final reads differ".into());
+            }
+        }
+        check_final_reads(calls, findings);
+    }
+}

@@ -1,0 +1,31 @@
+//! `echo`: each request comes back with its payload.
+use serde_json::json;
+
+use super::{Requests, Workload};
+use crate::{Call, Findings, Test};
+
+pub(super) struct Echo;
+
+impl Workload for Echo {
+    fn name(&self) -> &'static str {
+        "echo"
+    }
+
+    fn requests(&self, _: &Test) -> Requests {
+        Box::new(|random| json!({"type": "echo", "echo": format!("payload {}", random.below(1000))}))
+    }
+
+    fn reply_fields(&self, _: &str) -> Option<&'static [&'static str]> {
+        Some(&["echo"])
+    }
+
+    fn check(&self, calls: &[Call], findings: &mut Findings) {
+        for (index, call) in calls.iter().enumerate() {
+            if !call.is_ok("echo") {
+                findings.violate("no echo", &[index], &|| "a request got no `echo_ok`".into());
+            } else if call.body()["echo"] != call.request["echo"] {
+                findings.violate("wrong echo", &[index], &|| "the reply has another payload".into());
+            }
+        }
+    }
+}

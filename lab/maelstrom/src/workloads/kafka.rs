@@ -1,0 +1,144 @@
+//! `kafka`: clients append to logs, poll them from an offset, and commit what they have read.
+mod check;
+
+use std::collections::HashSet;
+
+use serde_json::{Map, Value, json};
+
+use super::{Options, Requests, Session, Workload, integer, keys::Keys};
+use crate::{Call, Findings, Test};
+
+/// One of the final polls names at most so many logs.
+const LOGS_PER_POLL: usize = 16;
+
+pub(super) struct Kafka(pub(super) Options);
+
+impl Workload for Kafka {
+    fn name(&self) -> &'static str {
+        "kafka"
+    }
+
+    fn requests(&self, _: &Test) -> Requests {
+        let mut keys = Keys::new(self.0.key_count.unwrap_or(10), self.0.max_writes_per_key);
+        Box::new(move |random| {
+            let (choice, mut some) = (random.below(8), Vec::new());
+            if choice < 4 {
+                let (key, message) = keys.take(random);
+                return json!({"type": "send", "key": key.to_string(), "msg": message});
+            }
+            for _ in 0..=random.below(4) {
+                let key = keys.any(random).to_string();
+                if !some.contains(&key) {
+                    some.push(key);
+                }
+            }
+            json!({"type": if choice < 7 { "poll" } else { "assign" }, "keys": some})
+        })
+    }
+
+    fn session(&self) -> Box<dyn Session> {
+        Box::new(Consumer::default())
+    }
+
+    fn has_final_reads(&self) -> bool {
+        true
+    }
+
+    /// The clients share out all logs, and read them from the start.
+    fn final_read(&self, client: usize, clients: usize, calls: &[Call]) -> Option<Value> {
+        let mut seen = HashSet::new();
+        let all =
+            calls.iter().filter_map(|call| call.request["key"].as_str()).filter(|key| seen.insert(*key));
+        let keys: Vec<&str> = all.skip(client).step_by(clients).collect();
+        (!keys.is_empty()).then(|| json!({"type": "drain", "keys": keys}))
+    }
+
+    fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
+        Some(match kind {
+            "send" => &["offset"],
+            "poll" => &["msgs"],
+            "list_committed_offsets" => &["offsets"],
+            _ => &[],
+        })
+    }
+
+    fn check(&self, calls: &[Call], findings: &mut Findings) {
+        check::check(calls, findings);
+    }
+}
+
+/// A client that remembers how far it has read each of its logs.
+#[derive(Default)]
+struct Consumer {
+    /// The next offset of each log that the client is assigned to.
+    offsets: Map<String, Value>,
+    /// The logs that the final polls have yet to read, and how many more polls may be spent on that.
+    draining: Option<(Vec<String>, usize)>,
+}
+
+impl Consumer {
+    /// As Maelstrom's client does, this one keeps its own offsets, and reads other logs from 0 whatever is committed.
+    fn assign(&mut self, keys: &[String]) {
+        self.offsets.retain(|key, _| keys.contains(key));
+        for key in keys {
+            self.offsets.entry(key).or_insert(0.into());
+        }
+    }
+
+    fn poll(&self) -> Value {
+        json!({"type": "poll", "offsets": self.offsets})
+    }
+
+    fn drain_next(&mut self) -> Option<Value> {
+        let (left, _) = self.draining.as_mut().filter(|(left, _)| !left.is_empty())?;
+        let keys = left.split_off(left.len().saturating_sub(LOGS_PER_POLL));
+        self.offsets.clear();
+        self.assign(&keys);
+        Some(self.poll())
+    }
+}
+
+impl Session for Consumer {
+    fn request(&mut self, operation: &Value) -> Value {
+        let keys = operation["keys"].as_array().into_iter().flatten();
+        let keys: Vec<String> = keys.filter_map(Value::as_str).map(str::to_owned).collect();
+        match operation["type"].as_str() {
+            Some("assign") => {
+                self.assign(&keys);
+                json!({"type": "list_committed_offsets", "keys": keys})
+            }
+            Some("poll") => {
+                if self.offsets.is_empty() {
+                    self.assign(&keys);
+                }
+                self.poll()
+            }
+            Some("drain") => {
+                // The bound ends the test if a node makes up new messages for ever.
+                let most_polls = 2000 + 20 * keys.len();
+                self.draining = Some((keys, most_polls));
+                self.drain_next().unwrap_or_else(|| self.poll())
+            }
+            _ => operation.clone(),
+        }
+    }
+
+    fn follow_up(&mut self, call: &Call) -> Option<Value> {
+        let (body, mut read) = (Some(call).filter(|call| call.is_ok("poll"))?.body(), Map::new());
+        for (key, next) in &mut self.offsets {
+            let pairs = body["msgs"][key].as_array().into_iter().flatten();
+            let last = pairs.filter_map(|pair| integer(&pair[0])).max();
+            if let Some(last) = last.filter(|last| Some(*last) >= next.as_i64()) {
+                *next = last.saturating_add(1).into();
+                read.insert(key.clone(), last.into());
+            }
+        }
+        match &mut self.draining {
+            None => (!read.is_empty()).then(|| json!({"type": "commit_offsets", "offsets": read})),
+            Some((_, polls)) => {
+                *polls = polls.checked_sub(1)?;
+                if read.is_empty() { self.drain_next() } else { Some(self.poll()) }
+            }
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Checks logs, in time that is nearly linear in the size of the history. Offsets may have gaps.
+//!
+//! The first pass learns what stands at each offset from all sends and polls. The second one holds each poll to that.
+use std::collections::{BTreeMap, HashMap};
+
+use serde_json::Value;
+
+use crate::{Call, Findings, Outcome, workloads::integer};
+
+#[derive(Default)]
+struct Log {
+    /// The message at each offset that is known.
+    entries: BTreeMap<i64, Entry>,
+    /// The call that sent each message, and the first call that showed its offset, with that offset.
+    sends: HashMap<String, (usize, Option<(usize, i64)>)>,
+    /// The calls that committed an offset, with that offset.
+    commits: Vec<(usize, i64)>,
+}
+
+struct Entry {
+    message: String,
+    shown_by: usize,
+    is_polled: bool,
+}
+
+/// The part of a poll's reply that is about one log.
+struct Polled {
+    call: usize,
+    key: String,
+    from: i64,
+    offsets: Vec<i64>,
+}
+
+pub(super) fn check(calls: &[Call], findings: &mut Findings) {
+    let (mut logs, mut polls) = (BTreeMap::<String, Log>::new(), Vec::new());
+    for (index, call) in calls.iter().enumerate() {
+        if let Some(key) = call.request["key"].as_str() {
+            logs.entry(key.into()).or_default().sends.insert(text(&call.request["msg"]), (index, None));
+        } else if call.kind() == "commit_offsets" {
+            for (key, offset) in call.request["offsets"].as_object().into_iter().flatten() {
+                logs.entry(key.clone()).or_default().commits.push((index, integer(offset).unwrap_or(0)));
+            }
+        }
+    }
+    let mut latest_sends = HashMap::new();
+    for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.outcome == Outcome::Ok) {
+        let body = call.body();
+        if let Some(key) = call.request["key"].as_str() {
+            let Some(offset) = integer(&body["offset"]) else {
+                return findings.malformed(index, "an integer `offset`");
+            };
+            logs.entry(key.into()).or_default().learn(
+                key,
+                offset,
+                &call.request["msg"],
+                index,
+                calls,
+                findings,
+            );
+            if let Some((earlier, before)) = latest_sends.insert((call.process, key), (index, offset))
+                && before > offset
+            {
+                let text = || format!("a client's sends to log {key} got offset {before} and then {offset}");
+                findings.violate("send goes back", &[earlier, index], &text);
+            }
+        } else if call.kind() == "poll" {
+            let Some(parts) = polled(&body["msgs"]) else {
+                return findings.malformed(index, "a map from keys to lists of [offset, message] in `msgs`");
+            };
+            for (key, pairs) in parts {
+                let log = logs.entry(key.into()).or_default();
+                pairs
+                    .iter()
+                    .for_each(|(offset, message)| log.learn(key, *offset, message, index, calls, findings));
+                let offsets: Vec<i64> = pairs.iter().map(|(offset, _)| *offset).collect();
+                // A log that the client did not ask for may begin anywhere.
+                let from = integer(&call.request["offsets"][key]).or(offsets.first().copied()).unwrap_or(0);
+                polls.push(Polled { call: index, key: key.into(), from, offsets });
+            }
+        } else if call.kind() == "list_committed_offsets" {
+            check_committed(index, &body["offsets"], &logs, calls, findings);
+        }
+    }
+    polls.iter().for_each(|poll| check_poll(poll, &logs[&poll.key], findings));
+    let entries = || logs.iter().flat_map(|(key, log)| log.entries.iter().map(move |entry| (key, entry)));
+    for (key, (offset, entry)) in entries().filter(|(_, (_, entry))| !entry.is_polled) {
+        let text = || format!("no poll returned offset {offset} of log {key}, not even at the end");
+        findings.doubt("unseen message", &[entry.shown_by], &text);
+    }
+    if !entries().any(|(_, (_, entry))| entry.is_polled) {
+        findings.unknown.push("no poll returned a message".into());
+    }
+}
+
+fn text(message: &Value) -> String {
+    integer(message).map_or_else(|| message.to_string(), |number| number.to_string())
+}
+
+/// Reads the `msgs` of a reply. Go prints an empty map or slice as null.
+fn polled(messages: &Value) -> Option<Vec<(&str, Vec<(i64, &Value)>)>> {
+    let mut parts = Vec::new();
+    if messages.is_null() {
+        return Some(parts);
+    }
+    for (key, pairs) in messages.as_object()?.iter().filter(|(_, pairs)| !pairs.is_null()) {
+        let pairs = pairs.as_array()?.iter().map(|pair| Some((integer(&pair[0])?, pair.get(1)?)));
+        parts.push((key.as_str(), pairs.collect::<Option<_>>()?));
+    }
+    Some(parts)
+}
+
+impl Log {
+    /// Notes that a send or a poll showed a message at an offset.
+    fn learn(
+        &mut self,
+        key: &str,
+        offset: i64,
+        message: &Value,
+        call: usize,
+        calls: &[Call],
+        findings: &mut Findings,
+    ) {
+        let message = text(message);
+        let new = || Entry { message: message.clone(), shown_by: call, is_polled: false };
+        let entry = self.entries.entry(offset).or_insert_with(new);
+        entry.is_polled |= calls[call].kind() == "poll";
+        if entry.message != message {
+            let text = || format!("offset {offset} of log {key} holds both {} and {message}", entry.message);
+            findings.violate("two messages at one offset", &[entry.shown_by, call], &text);
+        }
+        let sent = self.sends.get_mut(&message).filter(|(send, _)| calls[*send].began < calls[call].ended);
+        let Some((send, shown)) = sent else {
+            return findings
+                .violate("invented message", &[call], &|| format!("nobody had sent {message} to log {key}"));
+        };
+        if matches!(calls[*send].outcome, Outcome::Failed(_)) {
+            let text = || format!("{message} was refused with a definite error, and is in log {key}");
+            findings.violate("aborted read", &[*send, call], &text);
+        }
+        let (first, first_offset) = *shown.get_or_insert((call, offset));
+        if first_offset != offset {
+            let text = || format!("{message} is at the offsets {first_offset} and {offset} of log {key}");
+            findings.violate("duplicate message", &[first, call], &text);
+        }
+    }
+}
+
+fn check_poll(Polled { call, key, from, offsets }: &Polled, log: &Log, findings: &mut Findings) {
+    let mut next = *from;
+    for &offset in offsets {
+        if offset < next {
+            let text =
+                || format!("a poll of log {key} returned offset {offset} where {next} or more was due");
+            return findings.violate("poll goes back", &[*call], &text);
+        }
+        if let Some((skipped, entry)) = log.entries.range(next..offset).next() {
+            let kind = if entry.is_polled { "skipped message" } else { "lost write" };
+            let text =
+                || format!("a poll of log {key} passes over offset {skipped}, which holds {}", entry.message);
+            findings.violate(kind, &[entry.shown_by, *call], &text);
+        }
+        next = offset.saturating_add(1);
+    }
+}
+
+/// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss messages.
+fn check_committed(
+    call: usize,
+    offsets: &Value,
+    logs: &BTreeMap<String, Log>,
+    calls: &[Call],
+    findings: &mut Findings,
+) {
+    if !offsets.is_object() && !offsets.is_null() {
+        return findings.malformed(call, "a map from keys to offsets in `offsets`");
+    }
+    for (key, offset) in offsets.as_object().into_iter().flatten() {
+        let Some(offset) = integer(offset) else { return findings.malformed(call, "integers in `offsets`") };
+        let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
+        let begun = commits.iter().take_while(|(commit, _)| calls[*commit].began < calls[call].ended);
+        // A node may name the next offset to read, and 0 for a log without a commit.
+        if offset > begun.map(|(_, offset)| offset.saturating_add(1)).max().unwrap_or(0) {
+            let text = || format!("nobody had committed offset {offset} of log {key}");
+            findings.doubt("offset never committed", &[call], &text);
+        }
+    }
+}

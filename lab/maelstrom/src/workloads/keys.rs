@@ -1,0 +1,37 @@
+//! The keys that a workload is using. A key that has had its share is replaced, which keeps replies short and searches small.
+use crate::Random;
+
+pub(super) struct Keys {
+    /// Each key with the number of its uses.
+    active: Vec<(u64, u64)>,
+    next: u64,
+    most_uses: u64,
+}
+
+impl Keys {
+    pub(super) fn new(count: usize, most_uses: u64) -> Keys {
+        Keys { active: (0..count as u64).map(|key| (key, 0)).collect(), next: count as u64, most_uses }
+    }
+
+    /// Draws a key, and leaves its count alone.
+    pub(super) fn any(&self, random: &mut Random) -> u64 {
+        self.active[self.place(random)].0
+    }
+
+    /// Draws a key, and returns it with the number of this use, from 1.
+    pub(super) fn take(&mut self, random: &mut Random) -> (u64, u64) {
+        let place = self.place(random);
+        let slot = &mut self.active[place];
+        if slot.1 >= self.most_uses {
+            *slot = (self.next, 0);
+            self.next += 1;
+        }
+        slot.1 += 1;
+        *slot
+    }
+
+    /// Low places are drawn more often, because conflicts need hot keys.
+    fn place(&self, random: &mut Random) -> usize {
+        random.below(self.active.len()).min(random.below(self.active.len()))
+    }
+}

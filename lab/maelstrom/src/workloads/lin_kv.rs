@@ -1,0 +1,97 @@
+//! `lin-kv`: reads, writes and compare-and-sets are linearizable.
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use synod_linearizability::{History, Op, Operation, Output, Verdict, check};
+
+use super::{Options, Requests, Workload, integer, keys::Keys, search_limits};
+use crate::{Call, Findings, Outcome, Test};
+
+const CALLS_PER_KEY: u64 = 100;
+
+pub(super) struct LinKv(pub(super) Options);
+
+impl Workload for LinKv {
+    fn name(&self) -> &'static str {
+        "lin-kv"
+    }
+
+    fn requests(&self, test: &Test) -> Requests {
+        let count = self.0.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
+        let mut keys = Keys::new(count, CALLS_PER_KEY);
+        Box::new(move |random| {
+            let ((key, _), from, to) = (keys.take(random), random.below(5), random.below(5));
+            match random.below(6) {
+                0..3 => json!({"type": "read", "key": key}),
+                3 => json!({"type": "write", "key": key, "value": to}),
+                _ => json!({"type": "cas", "key": key, "from": from, "to": to}),
+            }
+        })
+    }
+
+    fn timeout(&self, test: &Test) -> Duration {
+        Duration::from_secs(1).max(test.latency * 10)
+    }
+
+    fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
+        Some(if kind == "read" { &["value"] } else { &[] })
+    }
+
+    fn check(&self, calls: &[Call], findings: &mut Findings) {
+        // Maelstrom takes a failed `cas` for one that did nothing and saw nothing, so what it saw can only raise a doubt.
+        for with_failed_cas in [false, true] {
+            let (mut indices, mut operations) = (Vec::new(), Vec::new());
+            for (index, call) in calls.iter().enumerate() {
+                if let Some(operation) = operation(call, with_failed_cas) {
+                    indices.push(index);
+                    operations.push(operation);
+                }
+            }
+            let history = match History::new(operations) {
+                Ok(history) => history,
+                Err(error) => return findings.unknown.push(format!("the calls are no history: {error}")),
+            };
+            findings.for_lin = Some(history.to_jsonl());
+            match check(&history, &search_limits()) {
+                Verdict::Linearizable { .. } => {}
+                Verdict::NotLinearizable(violation) => {
+                    let shown: Vec<usize> = violation.counterexample.iter().map(|it| indices[*it]).collect();
+                    let report = if with_failed_cas { Findings::doubt } else { Findings::violate };
+                    return report(findings, "not linearizable", &shown, &|| violation.reason.clone());
+                }
+                _ => return findings.unknown.push("the search for a linearization passed its limits".into()),
+            }
+        }
+    }
+}
+
+/// Returns the operation, unless the call says nothing about its key.
+fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
+    let request = &call.request;
+    let cas = || Op::Cas { from: datum(&request["from"]), to: datum(&request["to"]) };
+    let (op, output) = match (call.kind(), call.outcome) {
+        ("read", Outcome::Ok) => match &call.body()["value"] {
+            Value::Null => (Op::Get, Some(Output::Null)),
+            value => (Op::Get, Some(Output::Value(datum(value)))),
+        },
+        ("read", Outcome::Failed(20)) => (Op::Get, Some(Output::Null)),
+        ("write", Outcome::Ok) => (Op::Put(datum(&request["value"])), Some(Output::Null)),
+        ("write", Outcome::Unknown) => (Op::Put(datum(&request["value"])), None),
+        ("cas", Outcome::Ok) => (cas(), Some(Output::Bool(true))),
+        ("cas", Outcome::Failed(20)) if with_failed_cas => (Op::Get, Some(Output::Null)),
+        ("cas", Outcome::Failed(22)) if with_failed_cas => (cas(), Some(Output::Bool(false))),
+        ("cas", Outcome::Unknown) => (cas(), None),
+        _ => return None,
+    };
+    let operation =
+        Operation::called(call.process, call.began.as_nanos() as u64, op).on(datum(&request["key"]));
+    Some(match output {
+        Some(output) => operation.returned(call.ended.as_nanos() as u64, output),
+        None => operation,
+    })
+}
+
+/// Any other JSON than an integer becomes its text, so the string "3" differs from the number 3.
+pub(super) fn datum(value: &Value) -> synod_linearizability::Value {
+    integer(value).map_or_else(|| value.to_string().as_str().into(), Into::into)
+}

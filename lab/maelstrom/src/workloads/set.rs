@@ -1,0 +1,130 @@
+//! `broadcast` and `g-set`: every value that was acknowledged or read is in every final read.
+use std::{collections::HashMap, time::Duration};
+
+use serde_json::{Value, json};
+
+use super::{Requests, Workload, check_final_reads, integer};
+use crate::{Call, Findings, Outcome, Test, verdict::quantiles};
+
+/// The two workloads differ in their words.
+pub(super) struct Set {
+    name: &'static str,
+    add: &'static str,
+    element: &'static str,
+    elements: &'static [&'static str],
+}
+
+pub(super) const BROADCAST: Set =
+    Set { name: "broadcast", add: "broadcast", element: "message", elements: &["messages"] };
+pub(super) const G_SET: Set = Set { name: "g-set", add: "add", element: "element", elements: &["value"] };
+
+struct Element {
+    value: i64,
+    /// The call that added the value.
+    added_by: usize,
+    /// The call that first proved the value to be in the set, by its acknowledgement or by reading it.
+    known_by: Option<usize>,
+    /// The latest reads that have the value, and that lack it.
+    last_present: Option<usize>,
+    last_absent: Option<usize>,
+}
+
+impl Workload for Set {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn setup(&self, test: &Test) -> Option<Value> {
+        (self.name == "broadcast")
+            .then(|| json!({"type": "topology", "topology": test.topology.of(&test.nodes)}))
+    }
+
+    fn requests(&self, _: &Test) -> Requests {
+        let (add, element, mut added) = (self.add, self.element, 0);
+        Box::new(move |random| {
+            if random.below(2) == 0 {
+                return json!({"type": "read"});
+            }
+            added += 1;
+            json!({"type": add, element: added - 1})
+        })
+    }
+
+    fn has_final_reads(&self) -> bool {
+        true
+    }
+
+    fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
+        Some(if kind == "read" { self.elements } else { &[] })
+    }
+
+    fn check(&self, calls: &[Call], findings: &mut Findings) {
+        let (mut elements, mut places) = (Vec::new(), HashMap::new());
+        for (index, call) in calls.iter().enumerate() {
+            if let Some(value) = integer(&call.request[self.element]) {
+                places.insert(value, elements.len());
+                let known_by = Some(index).filter(|_| call.outcome == Outcome::Ok);
+                elements.push(Element {
+                    value,
+                    added_by: index,
+                    known_by,
+                    last_present: None,
+                    last_absent: None,
+                });
+            }
+        }
+        for (index, read) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("read")) {
+            let body = read.body();
+            // Go prints an empty slice as null, and Maelstrom accepts that.
+            let values = match &body[self.elements[0]] {
+                Value::Array(values) => &values[..],
+                Value::Null => &[],
+                _ => return findings.malformed(index, &format!("a list in `{}`", self.elements[0])),
+            };
+            for value in values {
+                let element = integer(value).and_then(|it| places.get(&it)).map(|it| &mut elements[*it]);
+                let Some(element) = element.filter(|it| calls[it.added_by].began < read.ended) else {
+                    findings.doubt("invented value", &[index], &|| format!("nobody had added {value}"));
+                    continue;
+                };
+                if element.last_present.replace(index) == Some(index) {
+                    findings.doubt("duplicate value", &[index], &|| format!("a read has {value} twice"));
+                }
+                if matches!(calls[element.added_by].outcome, Outcome::Failed(_)) {
+                    let text = || format!("{value} was refused with a definite error, and is in a read");
+                    findings.doubt("refused value", &[element.added_by, index], &text);
+                }
+                if element.known_by.is_none_or(|known| read.ended < calls[known].ended) {
+                    element.known_by = Some(index);
+                }
+            }
+            for element in elements.iter_mut().filter(|it| it.last_present != Some(index)) {
+                element.last_absent = Some(index);
+            }
+        }
+        judge_elements(&elements, calls, findings);
+        check_final_reads(calls, findings);
+    }
+}
+
+/// A value's stable latency runs from the moment when it was known to the start of the last read that lacks it.
+fn judge_elements(elements: &[Element], calls: &[Call], findings: &mut Findings) {
+    let mut latencies = Vec::new();
+    for &Element { value, known_by, last_absent, .. } in elements {
+        let Some(known) = known_by else { continue };
+        match last_absent.filter(|read| calls[*read].began > calls[known].ended) {
+            Some(read) if calls[read].is_final => {
+                let node = &calls[read].node_name;
+                findings.violate("lost value", &[known, read], &|| {
+                    format!("the final read of {node} lacks {value}")
+                });
+            }
+            Some(read) => latencies.push(calls[read].began - calls[known].ended),
+            None => latencies.push(Duration::ZERO),
+        }
+    }
+    if latencies.is_empty() {
+        findings.unknown.push("no value reached all nodes".into());
+    }
+    findings.figures.insert("stable_latency_ms".into(), quantiles(&mut latencies.into_iter()));
+}
