@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{Error, Lab, Result, error::read};
+use crate::{Error, Lab, Result, error::read, open_labs::FOLDER as OPEN};
 
 /// Texts by their paths, which have forward slashes.
 pub(crate) type Files = BTreeMap<String, String>;
@@ -42,12 +42,12 @@ impl Checkout {
         &self.root
     }
 
-    /// All labs, in the order of a course.
+    /// All labs that are cut from an algorithm, in the order of a course.
     ///
     /// # Errors
     /// One of them cannot be read.
     pub fn labs(&self) -> Result<Vec<Lab>> {
-        let mut labs = self.names()?.iter().map(|name| self.lab(name)).collect::<Result<Vec<_>>>()?;
+        let mut labs = self.names(COURSES)?.iter().map(|name| self.lab(name)).collect::<Result<Vec<_>>>()?;
         labs.sort_by_key(|lab| lab.order);
         Ok(labs)
     }
@@ -57,16 +57,27 @@ impl Checkout {
     /// # Errors
     /// There is none, or it cannot be read.
     pub fn lab(&self, name: &str) -> Result<Lab> {
-        let names = self.names()?;
+        let open = self.names(OPEN)?;
+        if open.iter().any(|known| known == name) {
+            let lab = Lab::parse(name, &self.read(&format!("{OPEN}/{name}/lab.toml"))?)?;
+            return Ok(Lab { is_open: true, ..lab });
+        }
+        let names = [self.names(COURSES)?, open].concat();
         if !names.iter().any(|known| known == name) {
             return Err(Error::Usage(format!("there is no lab {name:?}; the labs are {}", names.join(", "))));
         }
         Lab::parse(name, &self.read(&format!("teaching/courses/{name}/lab.toml"))?)
     }
 
-    fn names(&self) -> Result<Vec<String>> {
-        let mut names = self.entries(COURSES)?;
-        names.retain(|name| self.root.join(COURSES).join(name).join("lab.toml").is_file());
+    /// All labs, the open ones last.
+    pub(crate) fn all_labs(&self) -> Result<Vec<Lab>> {
+        let open = self.names(OPEN)?;
+        self.labs()?.into_iter().map(Ok).chain(open.iter().map(|name| self.lab(name))).collect()
+    }
+
+    fn names(&self, folder: &str) -> Result<Vec<String>> {
+        let mut names = if self.root.join(folder).is_dir() { self.entries(folder)? } else { Vec::new() };
+        names.retain(|name| self.root.join(folder).join(name).join("lab.toml").is_file());
         Ok(names)
     }
 

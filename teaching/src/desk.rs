@@ -51,7 +51,7 @@ impl DeskOptions {
 }
 
 /// The limits of the compiler. A solution takes it a few seconds.
-const OF_A_BUILD: Limits = Limits { seconds: 120, memory_mib: 4096 };
+pub(crate) const OF_A_BUILD: Limits = Limits { seconds: 120, memory_mib: 4096 };
 
 /// A story or a compiler's message is cut after so many characters.
 const MOST_CHARACTERS: usize = 12_000;
@@ -113,18 +113,10 @@ impl<'a> Desk<'a> {
             Ok(solution) => self.program(solution)?,
             Err(why) => Err(why.clone()),
         };
-        let mut parts: Vec<Scored> = Vec::new();
-        for part in &lab.parts {
-            let lost =
-                parts.iter().find(|earlier| earlier.story.is_some() && part.needs.contains(&earlier.name));
-            let (judged, story) = match (&program, lost) {
-                (Err(_), _) => (false, Some("not checked: the solution was not built".to_owned().into())),
-                (_, Some(lost)) => (false, Some(format!("not checked: it needs {}", lost.name).into())),
-                (Ok(program), None) => (true, self.judge(program, part)?),
-            };
-            let points = if story.is_none() { part.points } else { 0 };
-            parts.push(Scored { name: part.name.clone(), points, of: part.points, judged, story });
-        }
+        let parts = Scored::all(lab, program.is_ok(), &mut |part| match &program {
+            Ok(program) => self.judge(program, part),
+            Err(_) => Ok(None),
+        })?;
         Ok(Grade {
             submission: submission.name.clone(),
             lab: lab.name.clone(),
@@ -211,12 +203,16 @@ impl<'a> Desk<'a> {
         Ok(None)
     }
 
-    /// Makes text that a submission had a hand in fit to be shown: short, without control characters, and without paths of this machine.
     fn shown(&self, text: &str) -> String {
-        let without = |text: &str, folder: &Path| text.replace(&folder.join("").display().to_string(), "");
-        let text = without(&without(text, &self.folder()), self.project.checkout.root());
-        text.trim_end().chars().filter(|c| *c == '\n' || !c.is_control()).take(MOST_CHARACTERS).collect()
+        shown(text, &[&self.folder(), self.project.checkout.root()])
     }
+}
+
+/// Makes text that a submission had a hand in fit to be shown: short, without control characters, and without these folders in paths.
+pub(crate) fn shown(text: &str, folders: &[&Path]) -> String {
+    let without = |text: String, folder: &&Path| text.replace(&folder.join("").display().to_string(), "");
+    let text = folders.iter().fold(text.to_owned(), without);
+    text.trim_end().chars().filter(|c| *c == '\n' || !c.is_control()).take(MOST_CHARACTERS).collect()
 }
 
 /// The ranges of the solution that a message of the compiler points at.

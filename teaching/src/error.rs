@@ -21,7 +21,7 @@ pub enum Error {
     Io { path: PathBuf, source: io::Error },
     /// The lab does not build even without a submission.
     #[error(
-        "the lab {lab} cannot be built, so nothing was graded. Its first build downloads crates. Cargo says:\n{told}"
+        "the lab {lab} cannot be built, so nothing was graded. Its first build downloads crates. The build says:\n{told}"
     )]
     Build { lab: String, told: String },
 }

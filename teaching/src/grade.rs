@@ -1,6 +1,8 @@
 //! The points of a submission, and a story for each part that it lost. `--format json` prints these types.
 use serde::{Deserialize, Serialize};
 
+use crate::{Lab, Part, Result};
+
 /// What a submission got. It has no time and no path of the grader, so equal submissions get equal bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Grade {
@@ -37,6 +39,29 @@ pub struct Story {
 impl From<String> for Story {
     fn from(text: String) -> Story {
         Story { steps: text.lines().count(), text }
+    }
+}
+
+impl Scored {
+    /// Judges each part of a built solution, unless it needs a part that was lost.
+    pub(crate) fn all(
+        lab: &Lab,
+        is_built: bool,
+        judge: &mut dyn FnMut(&Part) -> Result<Option<Story>>,
+    ) -> Result<Vec<Scored>> {
+        let mut parts: Vec<Scored> = Vec::new();
+        for part in &lab.parts {
+            let lost =
+                parts.iter().find(|earlier| earlier.story.is_some() && part.needs.contains(&earlier.name));
+            let (judged, story) = match lost {
+                _ if !is_built => (false, Some("not checked: the solution was not built".to_owned().into())),
+                Some(lost) => (false, Some(format!("not checked: it needs {}", lost.name).into())),
+                None => (true, judge(part)?),
+            };
+            let points = if story.is_none() { part.points } else { 0 };
+            parts.push(Scored { name: part.name.clone(), points, of: part.points, judged, story });
+        }
+        Ok(parts)
     }
 }
 

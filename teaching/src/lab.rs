@@ -12,6 +12,9 @@ pub struct Lab {
     /// The name of its folder.
     #[serde(skip)]
     pub name: String,
+    /// Whether the student writes a whole node, in any language.
+    #[serde(skip)]
+    pub(crate) is_open: bool,
     pub title: String,
     /// Its place in the list of labs.
     pub order: u32,
@@ -27,7 +30,7 @@ pub struct Lab {
     pub(crate) borrows: Vec<String>,
     #[serde(default)]
     pub(crate) types: BTreeMap<String, String>,
-    #[serde(rename = "write")]
+    #[serde(default, rename = "write")]
     pub(crate) writes: Vec<Write>,
     #[serde(default, rename = "replace")]
     pub(crate) replaces: Vec<Replace>,

@@ -39,6 +39,8 @@ pub use formats::Format;
 mod check;
 pub use check::check;
 
+mod open_labs;
+
 mod mutants;
 mod schema;
 mod mutate;

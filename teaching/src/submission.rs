@@ -62,9 +62,10 @@ impl Submission {
     }
 }
 
-/// The lab that a project's manifest names.
+/// The lab that a project names, in its manifest or in the file that marks an open lab.
 pub(crate) fn claimed_lab(folder: &Path) -> Option<String> {
-    lab_of(&text(folder, "Cargo.toml").ok()?)
+    let marked = || Some(text(folder, crate::open_labs::MARK).ok()?.trim().to_owned());
+    text(folder, "Cargo.toml").ok().and_then(|manifest| lab_of(&manifest)).or_else(marked)
 }
 
 #[cfg(test)]

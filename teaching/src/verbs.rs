@@ -9,9 +9,11 @@ use std::{
 use clap::{Args, Subcommand, value_parser};
 
 use crate::{
-    Checkout, Desk, DeskOptions, Error, Format, Lab, Limits, Mutation, Project, Result, Submission, check,
+    Checkout, Desk, DeskOptions, Error, Format, Grade, Lab, Limits, Mutation, Project, Result, Submission,
+    check,
     desk::{SECRET, cargo},
     hand_in, mutate,
+    open_labs::{self, Grader, Language},
     project::SOLUTION,
     rules::admitted,
     submission::claimed_lab,
@@ -33,13 +35,16 @@ pub struct LabArgs {
 enum Verb {
     /// List the labs in course order
     List,
-    /// Create the Cargo project of a lab, with its handout as README.md
+    /// Create the project of a lab, with its handout as README.md
     Start {
         /// The lab, as `list` names it
         name: String,
         /// A new or empty directory [default: the name of the lab]
         #[arg(value_name = "DIR")]
         folder: Option<PathBuf>,
+        /// The language of an open lab [default: python]
+        #[arg(long, value_name = "NAME")]
+        language: Option<Language>,
     },
     /// Test all parts of your project, and add up the points
     Status {
@@ -88,7 +93,7 @@ enum Verb {
 
 #[derive(Debug, Args)]
 struct GradeArgs {
-    /// One directory, zip file or Rust file per submission
+    /// One directory, zip file or Rust file per submission; for an open lab, a directory
     #[arg(value_name = "DIR", required = true)]
     folders: Vec<PathBuf>,
     /// The lab [default: the one that most submissions name]
@@ -156,35 +161,45 @@ impl LabArgs {
         };
         match &self.verb {
             Verb::List => print(&list(checkout)?)?,
-            Verb::Start { name, folder } => {
-                print(&start(checkout, name, folder.as_deref().unwrap_or(Path::new(name)))?)?;
+            Verb::Start { name, folder, language } => {
+                print(&start(checkout, name, folder.as_deref().unwrap_or(Path::new(name)), *language)?)?;
             }
             Verb::Status { folder } => return status(checkout, folder, &mut print),
             Verb::Hint { part, level, lab } => print(&hint(checkout, lab.as_deref(), part.clone(), *level)?)?,
             Verb::Grade(args) => return grade(checkout, args, &mut print),
             Verb::Check { names, verbose, desk } => {
                 let options = desk.options(checkout)?;
-                return each(checkout, names, |project| check(project, &options, *verbose, &mut print));
+                return each(checkout, names, checkout.all_labs()?, |lab| match lab.is_open {
+                    true => Grader::open(checkout, lab, &options)?.check(*verbose, &mut print),
+                    false => check(&Project::cut(checkout, lab)?, &options, *verbose, &mut print),
+                });
             }
             Verb::Mutate { names, verbose, no_seeds, desk } => {
                 let options = desk.options(checkout)?;
                 let how = Mutation { shows_all: *verbose, uses_seeds: !no_seeds };
-                return each(checkout, names, |project| mutate(project, &options, how, &mut print));
+                return each(checkout, names, checkout.labs()?, |lab| match lab.is_open {
+                    true => Err(Error::Usage(format!(
+                        "{} is an open lab, which has no mutants; use `check`",
+                        lab.name
+                    ))),
+                    false => mutate(&Project::cut(checkout, lab)?, &options, how, &mut print),
+                });
             }
         }
         Ok(true)
     }
 }
 
-/// Says whether all of these labs hold. No name means all labs.
+/// Says whether all of these labs hold. No name means `all`.
 fn each(
     checkout: &Checkout,
     names: &[String],
-    mut holds: impl FnMut(&Project) -> Result<bool>,
+    all: Vec<Lab>,
+    mut holds: impl FnMut(&Lab) -> Result<bool>,
 ) -> Result<bool> {
     let named = names.iter().map(|name| checkout.lab(name)).collect();
-    let labs: Vec<Lab> = if names.is_empty() { checkout.labs() } else { named }?;
-    labs.iter().try_fold(true, |all, lab| Ok(all & holds(&Project::cut(checkout, lab)?)?))
+    let labs: Vec<Lab> = if names.is_empty() { Ok(all) } else { named }?;
+    labs.iter().try_fold(true, |all, lab| Ok(all & holds(lab)?))
 }
 
 fn list(checkout: &Checkout) -> Result<String> {
@@ -192,20 +207,30 @@ fn list(checkout: &Checkout) -> Result<String> {
         format!("{name:<20} {takes:<11} {lines:>5}  {title}\n")
     };
     let mut text = row("lab", "takes", "lines", "about");
-    for lab in checkout.labs()? {
-        text += &row(&lab.name, &lab.takes, &Project::cut(checkout, &lab)?.lines()?.to_string(), &lab.title);
+    for lab in checkout.all_labs()? {
+        let lines =
+            if lab.is_open { "all".into() } else { Project::cut(checkout, &lab)?.lines()?.to_string() };
+        text += &row(&lab.name, &lab.takes, &lines, &lab.title);
     }
     Ok(text)
 }
 
-fn start(checkout: &Checkout, name: &str, folder: &Path) -> Result<String> {
-    let project = Project::cut(checkout, &checkout.lab(name)?)?;
+fn start(checkout: &Checkout, name: &str, folder: &Path, language: Option<Language>) -> Result<String> {
+    let lab = checkout.lab(name)?;
     let shown = folder.display();
     if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none()) {
         return Err(Error::Usage(format!(
             "{shown} exists already, and nothing in it was changed; give another folder"
         )));
     }
+    if lab.is_open {
+        return open_labs::start(checkout, &lab, language.unwrap_or(Language::Python), folder);
+    } else if language.is_some_and(|language| language != Language::Rust) {
+        return Err(Error::Usage(format!(
+            "{name} is written in Rust; the labs named open-… take other languages"
+        )));
+    }
+    let project = Project::cut(checkout, &lab)?;
     project.write(folder)?;
     Ok(format!(
         "\
@@ -236,6 +261,17 @@ fn project_around(checkout: &Checkout, folder: &Path) -> Result<(Lab, PathBuf)> 
 fn status(checkout: &Checkout, folder: &Path, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
     let (lab, folder) = project_around(checkout, folder)?;
     print(&format!("{}\n\n", lab.title))?;
+    if lab.is_open {
+        let failures = folder.join("synod-failures");
+        let grader = Grader::open(checkout, &lab, &DeskOptions::new(checkout.root().join("target/labs")))?;
+        let grade =
+            grader.grade(&folder, Some(&failures), &|part| drop(writeln!(io::stderr(), "testing {part}")))?;
+        if let Some((part, _)) = grade.failed().next() {
+            // Without this file, `hint` takes the first part.
+            let _ = fs::write(failures.join("last"), part);
+        }
+        return print(&Format::Text.write(std::slice::from_ref(&grade))).map(|()| grade.points == grade.of);
+    }
     if let Err(why) = hand_in::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
         return print(&format!("{why}\n\n0 of {} points\n", lab.points())).map(|()| false);
     }
@@ -290,7 +326,7 @@ fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> R
     let name = lab.as_ref().or(of_most);
     let name = name
         .ok_or_else(|| Error::Usage("these folders do not agree on a lab; say which: --lab NAME".into()))?;
-    let project = Project::cut(checkout, &checkout.lab(name)?)?;
+    let lab = checkout.lab(name)?;
     let options = desk.options(checkout)?;
     // Progress goes to stderr, and grading goes on if nobody reads it.
     let _ = writeln!(
@@ -298,12 +334,21 @@ fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> R
         "building {name} in {}; the first time takes minutes",
         options.folder.display()
     );
-    let desk = Desk::open(&project, &options)?;
-    let mut grades = Vec::new();
-    for (folder, nth) in folders.iter().zip(1..) {
-        let _ = writeln!(io::stderr(), "[{nth}/{}] {}", folders.len(), folder.display());
-        grades.push(desk.grade(&Submission::read(folder, &project))?);
-    }
+    let grade_all = |grade: &dyn Fn(&Path) -> Result<Grade>| {
+        let one = |(folder, nth): (&PathBuf, usize)| {
+            let _ = writeln!(io::stderr(), "[{nth}/{}] {}", folders.len(), folder.display());
+            grade(folder)
+        };
+        folders.iter().zip(1..).map(one).collect::<Result<Vec<Grade>>>()
+    };
+    let grades = if lab.is_open {
+        let grader = Grader::open(checkout, &lab, &options)?;
+        grade_all(&|folder| grader.grade(folder, None, &|_| {}))?
+    } else {
+        let project = Project::cut(checkout, &lab)?;
+        let desk = Desk::open(&project, &options)?;
+        grade_all(&|folder| desk.grade(&Submission::read(folder, &project)))?
+    };
     print(&format.write(&grades))?;
     Ok(grades.iter().all(|grade| grade.points == grade.of))
 }

@@ -130,6 +130,7 @@ const RULES: &[Rule] = &[
     ),
     rule("teaching-pointer", &[], &[], "a course lab's given code depends on it, and must build quickly"),
     rule("teaching", &[], ANY, "it reads source text and starts Cargo, and so builds in seconds"),
+    rule("teaching-open-judge", &["maelstrom"], ANY, "it sees a submission only as a program"),
     rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),
     // The lab, and what builds on it.
     rule(

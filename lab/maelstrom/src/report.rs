@@ -67,7 +67,7 @@ impl Judged {
     }
 
     /// Lists the calls and faults in the order of their start.
-    fn story(&self) -> String {
+    pub fn story(&self) -> String {
         let (mut text, mut faults) = (String::new(), self.run.faults.iter().peekable());
         let mut faults_until = |text: &mut String, until: Duration| {
             while let Some((at, what)) = faults.next_if(|(at, _)| *at <= until) {

@@ -1,0 +1,33 @@
+//! The judge of the open labs, which `synod lab` builds and starts: `open-judge LAB PART PROGRAM [ARGUMENT…]`.
+//!
+//! It reads a line with the first seed from stdin, so that no submission sees a secret seed. For a student, a second line names a
+//! folder: then a failure is shrunk, and its files are kept there. It prints the feedback as a JSON string, or null if the part holds.
+mod broadcast;
+mod raft;
+mod shards;
+mod store;
+mod trial;
+
+use std::{env, io, process::ExitCode};
+
+use trial::Trial;
+
+fn main() -> ExitCode {
+    let mut words = env::args_os().skip(1);
+    let [lab, part] = [(); 2].map(|()| words.next().unwrap_or_default().to_string_lossy().into_owned());
+    let mut lines = io::stdin().lines().map_while(Result::ok);
+    let first_seed = lines.next().and_then(|line| line.parse().ok()).unwrap_or(0);
+    let trial = Trial { command: words.collect(), first_seed, folder: lines.next().map(Into::into) };
+    let parts = match &*lab {
+        "open-broadcast" => broadcast::PARTS,
+        "open-raft" => raft::PARTS,
+        "open-shards" => shards::PARTS,
+        _ => &[],
+    };
+    let Some((_, judge)) = parts.iter().find(|(name, _)| *name == part && !trial.command.is_empty()) else {
+        eprintln!("error: the judge has no part {part:?} of {lab:?}, or was given no program");
+        return ExitCode::from(2);
+    };
+    println!("{}", serde_json::Value::from(judge(&trial).err()));
+    ExitCode::SUCCESS
+}

@@ -1,0 +1,67 @@
+//! The parts of `open-raft`.
+use std::time::Duration;
+
+use synod_maelstrom::{Nemesis, Plan};
+
+use crate::{
+    store::Store,
+    trial::{Parts, Result, Trial, at_most, kill, served, traffic, with_faults, with_late_copies},
+};
+
+pub(crate) const PARTS: Parts = &[
+    ("serves", |trial| under(trial, &[], 1)),
+    ("a_majority_is_enough", a_majority_is_enough),
+    ("partitions", |trial| under(trial, &[Nemesis::Partition, Nemesis::OneWay], 4)),
+    ("crashes", crashes),
+    ("bad_links", bad_links),
+    ("efficient", efficient),
+];
+
+fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
+    (0..seeds).try_for_each(|nth| {
+        let seconds = if nemeses.is_empty() { 6 } else { 20 };
+        let mut test = trial.test(Store::with(3, 0), if nth % 2 == 0 { 3 } else { 5 }, seconds, 30.0, nth);
+        let plan = with_faults(&mut test, nemeses, 5);
+        trial.play(&test, &plan, &|judged| served(judged, seconds - 2..seconds, "without faults", &|_| true))
+    })
+}
+
+/// Each node is down in one of the rounds, so a leader is among them.
+fn a_majority_is_enough(trial: &Trial) -> Result {
+    let rounds = [(vec![0, 1], 2..7), (vec![2, 3], 8..13), (vec![4, 0], 14..19)];
+    let test = trial.test(Store::with(3, 0), 5, 19, 30.0, 0);
+    let mut plan = Plan::draw(&test);
+    plan.items.extend(rounds.clone().map(|(nodes, seconds)| kill(nodes, seconds)));
+    trial.play(&test, &plan, &|judged| {
+        rounds.iter().try_for_each(|(down, seconds)| {
+            served(judged, seconds.start + 3..seconds.end, "to nodes that are up", &|call| {
+                !down.contains(&call.node)
+            })
+        })
+    })
+}
+
+fn crashes(trial: &Trial) -> Result {
+    // A quiet key shows what the restart of the whole cluster has lost.
+    let test = trial.test(Store::with(12, 0), 3, 10, 30.0, 0);
+    let mut plan = Plan::draw(&test);
+    plan.items.push(kill(vec![0, 1, 2], 4..5));
+    trial.play(&test, &plan, &|judged| served(judged, 8..10, "without faults", &|_| true))?;
+    under(trial, &[Nemesis::Kill, Nemesis::Partition], 4)
+}
+
+fn efficient(trial: &Trial) -> Result {
+    let mut test = trial.test(Store::with(3, 0), 5, 10, 100.0, 0);
+    test.latency = Duration::from_millis(20);
+    trial.play(&test, &Plan::draw(&test), &|judged| {
+        served(judged, 3..10, "without faults", &|_| true)?;
+        traffic(judged, 12.0, 3000.0)?;
+        at_most("the median latency, in ms", judged.latencies()["median"].as_f64(), 100.0)
+    })
+}
+
+fn bad_links(trial: &Trial) -> Result {
+    let test = trial.test(Store::with(1, 0), 3, 12, 50.0, 0);
+    trial.play(&test, &with_late_copies(&test), &|_| Ok(()))?;
+    under(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay, Nemesis::Pause], 4)
+}

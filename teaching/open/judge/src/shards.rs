@@ -1,0 +1,98 @@
+//! The parts of `open-shards`. Nine nodes form three groups, and key `k` belongs to shard `k % 12`.
+use serde_json::json;
+use synod_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
+
+use crate::{
+    store::Store,
+    trial::{Parts, Result, SECOND, Trial, kill, served, with_faults, with_late_copies},
+};
+
+pub(crate) const PARTS: Parts = &[
+    ("serves", |trial| under(trial, 0, &[], 1)),
+    ("groups_are_independent", groups_are_independent),
+    ("shards_move", |trial| under(trial, 5, &[], 1)),
+    ("the_new_owner_is_enough", the_new_owner_is_enough),
+    ("a_majority_of_each_group", a_majority_of_each_group),
+    ("moves_with_crashes", |trial| under(trial, 5, &[Nemesis::Kill, Nemesis::Partition], 3)),
+    ("moves_with_bad_links", bad_links),
+];
+
+fn test(trial: &Trial, keys: usize, moves: usize, seconds: u64, nth: u64) -> Test {
+    trial.test(Store::with(keys, moves), 9, seconds, 40.0, nth)
+}
+
+fn under(trial: &Trial, moves: usize, nemeses: &[Nemesis], seeds: u64) -> Result {
+    (0..seeds).try_for_each(|nth| {
+        let seconds = if nemeses.is_empty() { 8 } else { 18 };
+        let mut test = test(trial, if moves == 0 { 24 } else { 4 }, moves, seconds, nth);
+        let plan = with_faults(&mut test, nemeses, 6);
+        trial.play(&test, &plan, &|judged| served(judged, seconds - 2..seconds, "without faults", &|_| true))
+    })
+}
+
+fn outside(group: usize) -> Vec<usize> {
+    (0..9).filter(|node| node / 3 != group).collect()
+}
+
+/// Sends the requests from this second on to the nodes of one group, and drops those for keys that the group does not own.
+fn ask_only(plan: &mut Plan, from: u64, group: usize, owns: &dyn Fn(u64) -> bool) {
+    plan.items.retain_mut(|item| match &mut item.action {
+        Action::Request(client, request) if item.at >= from * SECOND => {
+            *client = *client / 9 * 9 + 3 * group + *client % 3;
+            request["key"].as_u64().is_some_and(owns)
+        }
+        _ => true,
+    });
+}
+
+fn groups_are_independent(trial: &Trial) -> Result {
+    (0..3).try_for_each(|group| {
+        let test = test(trial, 24, 0, 8, group as u64);
+        let (mut plan, owns) = (Plan::draw(&test), |key: u64| key as usize % 3 == group);
+        ask_only(&mut plan, 3, group, &owns);
+        plan.items.push(kill(outside(group), 3..8));
+        let is_chosen = |call: &Call| call.node / 3 == group;
+        trial.play(&test, &plan, &|judged| served(judged, 5..8, "to the only group that is up", &is_chosen))
+    })
+}
+
+/// All shards move to one group, and the other groups go down as soon as the last move is acknowledged.
+fn the_new_owner_is_enough(trial: &Trial) -> Result {
+    let group = (trial.first_seed % 3) as usize;
+    let test = test(trial, 12, 0, 12, 0);
+    let mut plan = Plan::draw(&test);
+    ask_only(&mut plan, 7, group, &|_| true);
+    let moves = (0..12).map(|shard| Planned {
+        at: 4 * SECOND + shard as u64 * SECOND / 6,
+        action: Action::Request(shard, json!({"type": "move", "shard": shard, "to": group})),
+    });
+    plan.items.extend(moves.chain([kill(outside(group), 7..12)]));
+    trial.play(&test, &plan, &|judged| {
+        if let Some(call) = judged.run.calls.iter().find(|call| call.kind() == "move" && !call.is_ok("move"))
+        {
+            return Err(format!("a move failed without any fault:\n  {call}"));
+        }
+        served(judged, 9..12, "to the group that was given all shards", &|call| call.node / 3 == group)
+    })
+}
+
+fn a_majority_of_each_group(trial: &Trial) -> Result {
+    let rounds = [(0, 2..7), (1, 8..13), (2, 14..19)];
+    let test = test(trial, 4, 5, 19, 0);
+    let mut plan = Plan::draw(&test);
+    plan.items
+        .extend(rounds.clone().map(|(member, seconds)| kill(vec![member, member + 3, member + 6], seconds)));
+    trial.play(&test, &plan, &|judged| {
+        rounds.iter().try_for_each(|(down, seconds)| {
+            served(judged, seconds.start + 3..seconds.end, "to nodes that are up", &|call| {
+                call.node % 3 != *down
+            })
+        })
+    })
+}
+
+fn bad_links(trial: &Trial) -> Result {
+    let test = test(trial, 1, 8, 20, 0);
+    trial.play(&test, &with_late_copies(&test), &|_| Ok(()))?;
+    under(trial, 5, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)
+}

@@ -1,0 +1,61 @@
+//! The workload of the two labs with a store.
+use std::{rc::Rc, time::Duration};
+
+use serde_json::json;
+use synod_maelstrom::{
+    Call, Findings, Test, Workload,
+    workloads::{Name, Options, Requests},
+};
+
+/// This is `lin-kv` with a few keys that stay and with values that never repeat, so that every lost or repeated write can show.
+pub(crate) struct Store {
+    lin_kv: Rc<dyn Workload>,
+    keys: usize,
+    /// One request in so many moves a shard, or none if this is 0.
+    moves: usize,
+}
+
+impl Store {
+    pub(crate) fn with(keys: usize, moves: usize) -> Rc<dyn Workload> {
+        Rc::new(Store { lin_kv: Name::LinKv.with(Options::default()), keys, moves })
+    }
+}
+
+impl Workload for Store {
+    fn name(&self) -> &'static str {
+        self.lin_kv.name()
+    }
+
+    fn requests(&self, _: &Test) -> Requests {
+        let (moves, mut latest, mut value) = (self.moves, vec![0; self.keys], 0);
+        Box::new(move |random| {
+            let key = random.below(latest.len());
+            value += 1;
+            match random.below(6) {
+                _ if moves > 0 && random.below(moves) == 0 => {
+                    json!({"type": "move", "shard": key, "to": random.below(3)})
+                }
+                0..3 => json!({"type": "read", "key": key}),
+                3 | 4 => {
+                    latest[key] = value;
+                    json!({"type": "write", "key": key, "value": value})
+                }
+                _ => {
+                    json!({"type": "cas", "key": key, "from": std::mem::replace(&mut latest[key], value), "to": value})
+                }
+            }
+        })
+    }
+
+    fn timeout(&self, test: &Test) -> Duration {
+        self.lin_kv.timeout(test)
+    }
+
+    fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
+        self.lin_kv.reply_fields(kind)
+    }
+
+    fn check(&self, calls: &[Call], findings: &mut Findings) {
+        self.lin_kv.check(calls, findings);
+    }
+}

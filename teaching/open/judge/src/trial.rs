@@ -1,0 +1,132 @@
+//! What the parts of all labs share: running a plan, and limits on its figures.
+use std::{ffi::OsString, ops::Range, path::PathBuf, rc::Rc, time::Duration};
+
+use synod_maelstrom::{Action, Call, Fault, Judged, Mode, Nemesis, Plan, Planned, Test, Verdict, Workload};
+
+/// The error is the feedback.
+pub(crate) type Result<T = ()> = std::result::Result<T, String>;
+pub(crate) type Parts = &'static [(&'static str, fn(&Trial) -> Result)];
+
+pub(crate) const SECOND: u64 = 1_000_000;
+
+pub(crate) struct Trial {
+    pub(crate) command: Vec<OsString>,
+    pub(crate) first_seed: u64,
+    pub(crate) folder: Option<PathBuf>,
+}
+
+impl Trial {
+    /// Returns the `nth` test of a part, with a latency of 5 ms.
+    pub(crate) fn test(
+        &self,
+        workload: Rc<dyn Workload>,
+        nodes: usize,
+        seconds: u64,
+        rate: f64,
+        nth: u64,
+    ) -> Test {
+        let mut test = Test::new(self.command.clone(), workload, nodes);
+        (test.seed, test.mode, test.is_strict) = (self.first_seed + nth, Some(Mode::Stepped), true);
+        (test.time_limit, test.rate, test.clients) = (Duration::from_secs(seconds), rate, 4 * nodes);
+        (test.latency, test.nemesis_interval) = (Duration::from_millis(5), Duration::from_millis(1500));
+        // A busy grader must not take points away, so this is far more than a step needs.
+        test.step_timeout = Duration::from_secs(60);
+        // The time for shrinking is real, so only a student's own runs are shrunk.
+        test.shrink_for = Duration::from_secs(15);
+        test
+    }
+
+    /// Plays the plan, and fails unless the run is valid and `more` has no objection either.
+    pub(crate) fn play(&self, test: &Test, plan: &Plan, more: &dyn Fn(&Judged) -> Result) -> Result {
+        let (judged, shrunk) = match &self.folder {
+            Some(folder) => test.investigate(plan, Some(folder), &|_| {}).map(|it| (it.first, it.shrunk)),
+            None => test.play(plan, Mode::Stepped.driver(), None, &|_| {}).map(|it| (it, None)),
+        }
+        .map_err(|error| error.to_string())?;
+        let why = match judged.verdict {
+            _ if judged.run.traffic.services > 0 => {
+                "the nodes use a service, which this lab does not allow".into()
+            }
+            Verdict::Valid => match more(&judged) {
+                Ok(()) => return Ok(()),
+                Err(why) => why,
+            },
+            _ => shrunk.as_ref().map_or_else(|| judged.explain(test), |it| it.story() + &it.explain(test)),
+        };
+        let folder =
+            self.folder.as_ref().map(|it| if shrunk.is_some() { it.join("shrunk") } else { it.clone() });
+        let files = folder
+            .map(|folder| format!("\nThe film, the history and the nodes' logs are in {}", folder.display()));
+        Err(format!("{}{}", why.trim_end(), files.unwrap_or_default()))
+    }
+}
+
+/// Draws a plan whose faults end `calm` seconds before its requests do.
+pub(crate) fn with_faults(test: &mut Test, nemeses: &[Nemesis], calm: u64) -> Plan {
+    test.nemeses = nemeses.into();
+    let mut plan = Plan::draw(test);
+    let healed = plan.end - calm * SECOND;
+    plan.items.retain_mut(|item| match &mut item.action {
+        Action::Fault(_, until) => {
+            *until = healed.min(*until);
+            item.at < healed
+        }
+        Action::Request(..) => true,
+    });
+    plan
+}
+
+/// Draws a plan in which half of the messages arrive twice, far enough apart for other requests to come between the copies.
+pub(crate) fn with_late_copies(test: &Test) -> Plan {
+    let mut plan = Plan::draw(test);
+    let lasting = |fault| Planned { at: 2 * SECOND, action: Action::Fault(fault, plan.end) };
+    plan.items.extend([Fault::Duplicate(50), Fault::Delay(80)].map(lasting));
+    plan
+}
+
+/// Keeps these nodes down during these seconds.
+pub(crate) fn kill(nodes: Vec<usize>, seconds: Range<u64>) -> Planned {
+    Planned { at: seconds.start * SECOND, action: Action::Fault(Fault::Kill(nodes), seconds.end * SECOND) }
+}
+
+/// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes them.
+pub(crate) fn served(
+    judged: &Judged,
+    seconds: Range<u64>,
+    which: &str,
+    is_chosen: &dyn Fn(&Call) -> bool,
+) -> Result {
+    // The last calls of the range must be able to end before whatever comes after it.
+    let is_in = |call: &&Call| {
+        seconds.contains(&call.began.as_secs())
+            && seconds.contains(&(call.began.as_millis() as u64 + 200).div_euclid(1000))
+    };
+    let calls: Vec<&Call> = judged.run.calls.iter().filter(is_in).filter(|call| is_chosen(call)).collect();
+    let refused: Vec<String> =
+        calls.iter().filter(|it| !it.is_served()).map(|it| format!("\n  {it}")).collect();
+    if !calls.is_empty() && refused.len() * 10 <= calls.len() {
+        return Ok(());
+    }
+    let (all, served, Range { start, end }) = (calls.len(), calls.len() - refused.len(), seconds);
+    let examples = refused[..refused.len().min(5)].concat();
+    Err(format!(
+        "from second {start} to {end}, {served} of {all} requests {which} were served, and 90 % must be{examples}"
+    ))
+}
+
+pub(crate) fn at_most(what: &str, figure: Option<f64>, limit: f64) -> Result {
+    match figure {
+        Some(figure) if figure <= limit => Ok(()),
+        _ => Err(format!("{what}: {:.1}, and the limit is {limit}", figure.unwrap_or(f64::INFINITY))),
+    }
+}
+
+/// Limits the messages between nodes, and the bytes of their bodies, for each request of a client.
+pub(crate) fn traffic(judged: &Judged, messages: f64, bytes: f64) -> Result {
+    at_most("messages per operation", Some(judged.messages_per_operation()), messages)?;
+    at_most(
+        "bytes per operation",
+        Some(judged.run.traffic.server_bytes as f64 / judged.run.calls.len() as f64),
+        bytes,
+    )
+}

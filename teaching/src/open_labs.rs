@@ -1,0 +1,210 @@
+//! Open labs: the student writes a whole node in Python, Go or Rust, and a judge tests the program from outside.
+//!
+//! The labs are folders of `teaching/open/`. Their judge is a crate there, which is built when it is first needed.
+mod language;
+mod sources;
+
+use std::{
+    ffi::OsString,
+    fs::{self, File},
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+pub(crate) use self::language::Language;
+use self::sources::Sources;
+use crate::{
+    Checkout, DeskOptions, Error, Grade, Lab, Part, Result, Scored, Story,
+    desk::{SECRET, cargo, shown},
+    limits,
+};
+
+pub(crate) const FOLDER: &str = "teaching/open";
+/// The file in a project that names its lab.
+pub(crate) const MARK: &str = "lab.txt";
+
+/// Writes a student's project: the handout, a node that only answers `init`, and the library.
+pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: &Path) -> Result<String> {
+    let handout = checkout.read(&format!("{FOLDER}/{}/handout.md", lab.name))?;
+    let row = |part: &Part| format!("| `{}` | {} | {} |\n", part.name, part.points, part.holds);
+    let parts: String = lab.parts.iter().map(row).collect();
+    let manifest = checkout.root().join("Cargo.toml");
+    let command = format!("cargo run --quiet --manifest-path {} -p synod-teaching --", manifest.display());
+    let how = checkout.read(&format!("{FOLDER}/empty/README.md.in"))?.replace("COMMAND", "synod lab");
+    let readme = format!(
+        "# {}\n\n{handout}\n## Parts\n\nAll times are virtual. A part gives all of its points or none, and counts only if the first one holds.\n\n\
+         | part | points | holds if |\n|---|--:|---|\n{parts}\n{how}\nIf `synod` is not installed, use this in place of `synod lab`:\n\n    {command}\n",
+        lab.title
+    );
+    let mut sources = language.empty(checkout)?;
+    sources.0.insert("README.md".into(), readme.into());
+    sources.0.insert(MARK.into(), format!("{}\n", lab.name).into());
+    sources.0.insert(".gitignore".into(), b"/synod-failures\n/target\n__pycache__\n".into());
+    sources.write(folder)?;
+    let (shown, file) = (folder.display(), language.main_file());
+    Ok(format!(
+        "{shown}: {}. The handout is README.md, and you write {file}.\n\nNext:  cargo lab status {shown}\n\n\
+         The first run builds the judge, which takes a minute. Its first part fails.\n",
+        lab.title
+    ))
+}
+
+/// Builds submissions of one lab, and has the judge test them.
+pub(crate) struct Grader<'a> {
+    checkout: &'a Checkout,
+    lab: &'a Lab,
+    options: DeskOptions,
+    judge: PathBuf,
+    /// Another grader of this lab waits for the lock.
+    _lock: File,
+}
+
+impl<'a> Grader<'a> {
+    pub(crate) fn open(checkout: &'a Checkout, lab: &'a Lab, options: &DeskOptions) -> Result<Grader<'a>> {
+        let folder = &options.folder;
+        let folder =
+            fs::create_dir_all(folder).and_then(|()| folder.canonicalize()).map_err(Error::at(folder))?;
+        let path = folder.join(format!("{}.lock", lab.name));
+        let lock =
+            File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
+        let mut build = Command::new(cargo());
+        build
+            .args(["build", "--package", "synod-teaching-open-judge"])
+            .args(options.release.then_some("--release"));
+        let built = language::cargo_build(build.current_dir(checkout.root()), &folder.join("open-judge"))?;
+        let judge = built.map_err(|told| Error::Build { lab: lab.name.clone(), told })?;
+        Ok(Grader { checkout, lab, options: DeskOptions { folder, ..options.clone() }, judge, _lock: lock })
+    }
+
+    /// Grades a folder. With `failures`, each failing run is shrunk, and its files are kept there.
+    pub(crate) fn grade(
+        &self,
+        folder: &Path,
+        failures: Option<&Path>,
+        progress: &dyn Fn(&str),
+    ) -> Result<Grade> {
+        let program = match Sources::of_submission(folder) {
+            Ok((language, sources)) => self.build(language, sources)?,
+            Err(why) => Err(why),
+        };
+        self.score(&folder.display().to_string(), program, failures, progress)
+    }
+
+    fn score(
+        &self,
+        name: &str,
+        program: std::result::Result<Vec<OsString>, String>,
+        failures: Option<&Path>,
+        progress: &dyn Fn(&str),
+    ) -> Result<Grade> {
+        let parts = Scored::all(self.lab, program.is_ok(), &mut |part| {
+            progress(&part.name);
+            self.judge(program.as_deref().unwrap_or_default(), part, failures)
+        })?;
+        let (submission, lab) = (name.to_owned(), self.lab.name.clone());
+        let points = parts.iter().map(|part| part.points).sum();
+        Ok(Grade {
+            submission,
+            lab,
+            points,
+            of: self.lab.points(),
+            problem: program.err(),
+            notes: Vec::new(),
+            parts,
+        })
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.options.folder.join(&self.lab.name)
+    }
+
+    /// Returns the command that starts a node, or why the submission does not build.
+    fn build(
+        &self,
+        language: Language,
+        mut sources: Sources,
+    ) -> Result<std::result::Result<Vec<OsString>, String>> {
+        let (folder, empty) = (self.folder(), language.empty(self.checkout)?);
+        let build = |sources: &Sources, is_trusted| {
+            let _ = fs::remove_dir_all(&folder);
+            sources.write(&folder)?;
+            language.build(&folder, &self.options.folder.join("open-nodes").join(&self.lab.name), is_trusted)
+        };
+        // The empty node is built first, so that a missing compiler never becomes a student's zero.
+        build(&empty, true)?.map_err(|told| Error::Build { lab: self.lab.name.clone(), told })?;
+        for (path, bytes) in empty.0 {
+            sources.0.entry(path).or_insert(bytes);
+        }
+        Ok(build(&sources, false)?.map_err(|told| self.shown(&format!("it does not build:\n{told}"))))
+    }
+
+    fn judge(&self, program: &[OsString], part: &Part, failures: Option<&Path>) -> Result<Option<Story>> {
+        let limits = self.options.limits;
+        for first_seed in self.options.first_seeds() {
+            let mut command = limits.command(&self.judge);
+            command
+                .args([&self.lab.name, &part.name])
+                .args(program)
+                .current_dir(self.folder())
+                .env_remove(SECRET);
+            let folder = failures.map(|folder| format!("{}\n", folder.join(&part.name).display()));
+            let ended = limits::run(&mut command, &format!("{first_seed}\n{}", folder.unwrap_or_default()))?;
+            match serde_json::from_str::<Option<String>>(&ended.stdout)
+                .ok()
+                .filter(|_| ended.status.success())
+            {
+                Some(None) => {}
+                Some(Some(story)) if failures.is_some() => return Ok(Some(shown(&story, &[]).into())),
+                Some(Some(story)) => return Ok(Some(self.shown(&story).into())),
+                None => return Ok(Some(limits.why(&ended).into())),
+            }
+        }
+        Ok(None)
+    }
+
+    fn shown(&self, text: &str) -> String {
+        shown(text, &[&self.folder(), self.checkout.root()])
+    }
+
+    /// Says whether each of the lab's solutions gets all points, the empty node none, and each mistake loses its parts.
+    pub(crate) fn check(&self, is_verbose: bool, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
+        let (lab, mut holds) = (self.lab, true);
+        let mut report = |is_right: bool, line: String, details: String| {
+            holds &= is_right;
+            let details = if is_verbose || !is_right { details } else { String::new() };
+            print(&format!("{} {}: {line}\n{details}", if is_right { "✓" } else { "✗" }, lab.name))
+        };
+        for language in Language::ALL {
+            let Some(solution) = language.solution(self.checkout, lab)? else { continue };
+            for (name, sources, points) in
+                [("solution", solution, lab.points()), ("empty node", Sources::default(), 0)]
+            {
+                let name = format!("the {name} in {language:?}");
+                let grade = self.score(&name, self.build(language, sources)?, None, &|_| {})?;
+                let (is_right, line) = (
+                    grade.points == points && grade.problem.is_none(),
+                    format!("{name} gets {} points", grade.points),
+                );
+                report(is_right, line, crate::Format::Text.write(&[grade]))?;
+            }
+        }
+        for mistake in &lab.mistakes {
+            let mut sources = Language::Python.solution(self.checkout, lab)?.unwrap_or_default();
+            sources
+                .edit(&mistake.replace, &mistake.by)
+                .map_err(|why| lab.wrong(format!("{}: {why}", mistake.name)))?;
+            let program = self.build(Language::Python, sources)?.map_err(|why| lab.wrong(why))?;
+            for part in lab.parts.iter().filter(|part| mistake.loses.contains(&part.name)) {
+                let story = self.judge(&program, part, None)?.map(|story| story.text + "\n");
+                // A mistake that only crashes the node would prove nothing about the part.
+                let is_lost = story.as_ref().is_some_and(|story| !story.contains("exited with code"));
+                report(
+                    is_lost,
+                    format!("\"{}\" must lose {}", mistake.name, part.name),
+                    story.unwrap_or_default(),
+                )?;
+            }
+        }
+        Ok(holds)
+    }
+}

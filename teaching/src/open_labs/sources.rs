@@ -1,0 +1,96 @@
+//! The files of a node, in memory.
+use std::{collections::BTreeMap, fs, path::Path};
+
+use super::Language;
+use crate::{Error, Result};
+
+const MOST_FILES: usize = 2000;
+const MOST_BYTES: u64 = 16 << 20;
+
+/// Contents by their paths, which have forward slashes.
+#[derive(Debug, Default)]
+pub(crate) struct Sources(pub(super) BTreeMap<String, Vec<u8>>);
+
+impl Sources {
+    /// Reads a folder without its links, hidden files and build output.
+    pub(super) fn read(root: &Path) -> std::result::Result<Sources, String> {
+        let (mut files, mut open, mut entries, mut bytes) = (BTreeMap::new(), vec![String::new()], 0, 0);
+        while let Some(folder) = open.pop() {
+            let unreadable =
+                |error: std::io::Error| format!("a file in ./{folder} cannot be read: {}", error.kind());
+            for entry in fs::read_dir(root.join(&folder)).map_err(unreadable)?.flatten() {
+                let (name, about) =
+                    (entry.file_name().to_string_lossy().into_owned(), entry.metadata().map_err(unreadable)?);
+                let ignored = ["target", "venv", "synod-failures", "synod-out", "__pycache__", "__MACOSX"];
+                if name.starts_with('.') || ignored.contains(&&*name) {
+                    continue;
+                }
+                (entries, bytes) = (entries + 1, bytes + about.len());
+                if entries > MOST_FILES || bytes > MOST_BYTES {
+                    return Err(format!(
+                        "it has more than {MOST_FILES} files or {} MiB: hand in the sources alone",
+                        MOST_BYTES >> 20
+                    ));
+                } else if about.is_dir() {
+                    open.push(format!("{folder}{name}/"));
+                } else if about.is_file() {
+                    files.insert(format!("{folder}{name}"), fs::read(entry.path()).map_err(unreadable)?);
+                }
+            }
+        }
+        Ok(Sources(files))
+    }
+
+    /// Finds the node in a folder, where a learning platform may have nested it.
+    pub(super) fn of_submission(folder: &Path) -> std::result::Result<(Language, Sources), String> {
+        if !folder.is_dir() {
+            return Err(
+                "it is no folder: an open lab takes each submission unpacked, in a folder of its own".into(),
+            );
+        }
+        let Sources(files) = Sources::read(folder)?;
+        let mut found = Vec::new();
+        for (language, path) in
+            Language::ALL.into_iter().flat_map(|it| files.keys().map(move |path| (it, path)))
+        {
+            let above =
+                path.strip_suffix(language.main_file()).filter(|it| it.is_empty() || it.ends_with('/'));
+            // The library for Python has a `node.py` of its own.
+            found.extend(above.filter(|it| !it.ends_with("synod_node/")).map(|above| (language, above)));
+        }
+        let depth = |above: &str| above.matches('/').count();
+        let least = found.iter().map(|(_, above)| depth(above)).min();
+        found.retain(|(_, above)| Some(depth(above)) == least);
+        match found[..] {
+            [] => Err("there is no node.py, main.go or src/main.rs".into()),
+            [(language, above)] => {
+                let below = files
+                    .iter()
+                    .filter_map(|(path, bytes)| Some((path.strip_prefix(above)?.into(), bytes.clone())));
+                Ok((language, Sources(below.collect())))
+            }
+            _ => Err("it has more than one node.py, main.go or src/main.rs: keep one".into()),
+        }
+    }
+
+    pub(super) fn write(&self, folder: &Path) -> Result {
+        for (path, bytes) in &self.0 {
+            let path = folder.join(path);
+            let written =
+                fs::create_dir_all(path.parent().unwrap_or(folder)).and_then(|()| fs::write(&path, bytes));
+            written.map_err(Error::at(&path))?;
+        }
+        Ok(())
+    }
+
+    /// Replaces a text that occurs once in all files together.
+    pub(super) fn edit(&mut self, replace: &str, by: &str) -> std::result::Result<(), String> {
+        let mut count = 0;
+        for bytes in self.0.values_mut() {
+            let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
+            count += text.matches(replace).count();
+            *bytes = text.replace(replace, by).into();
+        }
+        if count == 1 { Ok(()) } else { Err(format!("its `replace` occurs {count} times in the solution")) }
+    }
+}
