@@ -436,14 +436,20 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 /// When nothing is under way.
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Lets the watch check that every message was received. It can do so if nothing is on its way, the network has
-    /// lost nothing, and all nodes are up.
+    /// lost nothing, and all nodes are up. [`Watch::quiet`] also sees such a state after losses.
     fn settled(&self, state: &mut State<N, W>) {
-        let is_quiet = state.bag.is_empty() && state.left.drops == self.scope.budget.drops;
+        let has_lost = state.left.drops != self.scope.budget.drops;
+        let is_quiet = state.bag.is_empty() && (!has_lost || W::JUDGES_QUIET_STATES);
         if state.broken.is_none() && is_quiet && state.servers.iter().all(|server| server.is_up()) {
             let correct =
                 (1..).map(NodeId).zip(&state.servers).filter(|(id, _)| !self.scope.liars.is_liar(*id));
             let mut nodes = correct.filter_map(|(_, server)| server.node());
-            if let Err(violation) = state.watch.settled(&mut nodes) {
+            let mut verdict = if has_lost { Ok(()) } else { state.watch.settled(&mut nodes.clone()) };
+            if W::JUDGES_QUIET_STATES && verdict.is_ok() {
+                verdict =
+                    state.watch.quiet(&mut nodes, &state.history.calls(&self.scope.scripts, &state.clients));
+            }
+            if let Err(violation) = verdict {
                 state.broken = Some(Arc::new(violation));
             }
         }

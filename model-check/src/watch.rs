@@ -1,7 +1,7 @@
 //! What is checked: invariants with a memory, and events that should be reachable.
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
-use crate::server::Server;
+use crate::{Call, server::Server};
 
 /// An algorithm's invariants, with what they remember: a part of the state, so keep it small and canonical.
 ///
@@ -29,6 +29,18 @@ pub trait Watch<N: Node>: Value + Default {
     /// # Errors
     /// What does not hold then.
     fn settled(&self, _nodes: &mut dyn Iterator<Item = &N>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// Whether the checker calls [`quiet`](Watch::quiet).
+    const JUDGES_QUIET_STATES: bool = false;
+
+    /// Checks a state in which all nodes are up and nothing is on its way, even if the network has lost messages. `calls` is the
+    /// clients' history. A watch can run the nodes on from here, to see whether they recover.
+    ///
+    /// # Errors
+    /// What does not hold then.
+    fn quiet(&self, _nodes: &mut dyn Iterator<Item = &N>, _calls: &[Call<'_, N>]) -> Result<(), Violation> {
         Ok(())
     }
 }
