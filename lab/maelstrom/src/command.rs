@@ -1,5 +1,6 @@
 //! `synod maelstrom`: the command line, which is Maelstrom's with a few more options.
 mod options;
+mod check;
 
 use std::{
     ffi::OsString,
@@ -25,6 +26,8 @@ pub struct MaelstromArgs {
 enum Command {
     /// Run a workload against a program, with fault injection, and check the history
     Test(TestArgs),
+    /// Model-check a program of the stepped mode: try every order of its messages, timers and faults
+    Check(check::CheckArgs),
 }
 
 /// Why a command has no verdict.
@@ -50,6 +53,7 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         command.try_get_matches_from(&words).and_then(|matches| MaelstromArgs::from_arg_matches(&matches));
     let result = match parsed.map(|args| args.command) {
         Ok(Command::Test(args)) => test(&args, &|more| again(program, &words, more)),
+        Ok(Command::Check(args)) => check::run(args),
         Err(error) => {
             let _ = error.print();
             return if error.use_stderr() { USAGE } else { 0 };

@@ -28,6 +28,7 @@ mod shrink;
 mod investigate;
 mod files;
 mod report;
+pub mod check;
 pub mod command;
 
 pub use call::{Call, Outcome};

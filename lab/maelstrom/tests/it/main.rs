@@ -1,1 +1,2 @@
-
+//! The tests of `synod maelstrom`.
+mod check;

@@ -1,0 +1,155 @@
+//! Model checking of a stepped program: every order of its messages, timers and faults within a budget.
+//!
+//! The program returns its state with each step and accepts any earlier state back, so `synod-model-check` can explore it like a node
+//! in Rust. The search is breadth first, so a counterexample is a shortest one. `docs/stepped-mode.md` is the guide.
+mod steps;
+mod clients;
+mod model;
+mod ending;
+mod story;
+
+use std::{collections::HashMap, path::Path};
+
+pub use synod_model_check::{Budget, Counts};
+use synod_model_check::{Cluster, Engine, Limits, Promise, Scope};
+use synod_programs::{Launch, Stopped, stepped::Session};
+
+pub use self::steps::Exchange;
+use self::{
+    clients::Clients,
+    model::{CHECK, Check, Judge, Local, NO_LAST_READ, STEP_FAILS},
+    steps::Steps,
+};
+use crate::{Test, Verdict};
+
+/// How far a check goes.
+#[derive(Clone, Copy, Debug)]
+pub struct Bounds {
+    /// The most requests, timers and faults on one path. Clients never retry, so `retries` is ignored.
+    pub budget: Budget,
+    /// The search gives up after about this many states.
+    pub most_states: u64,
+}
+
+/// The result of a model check.
+#[derive(Clone, Debug, Default)]
+pub struct Checked {
+    /// The size of the search.
+    pub counts: Counts,
+    /// The number of different steps that the program took.
+    pub steps: usize,
+    /// The reason for a verdict other than [`Verdict::Valid`], with that verdict.
+    pub problem: Option<(Verdict, String)>,
+    /// The events of a shortest path to the problem, one sentence each.
+    pub path: Vec<String>,
+    /// The sentences about the recovery and the last reads, if the problem showed only there.
+    pub ending: Vec<String>,
+    /// The errors that Maelstrom lets pass.
+    pub warnings: Vec<String>,
+}
+
+impl Checked {
+    /// Returns the verdict.
+    pub fn verdict(&self) -> Verdict {
+        self.problem.as_ref().map_or(Verdict::Valid, |(verdict, _)| *verdict)
+    }
+}
+
+impl Test {
+    /// Model-checks the test's program. Its stderr is appended to `log`. `progress` gets the counts now and then.
+    pub fn check(&self, bounds: Bounds, log: Option<&Path>, progress: &(dyn Fn(Counts) + Sync)) -> Checked {
+        let launch = Launch {
+            command: self.command.clone(),
+            environment: Vec::new(),
+            seed: 0,
+            stderr: log.map(Path::to_owned),
+            records: Vec::new(),
+            step_timeout: self.step_timeout,
+        };
+        let start = |is_first: bool| {
+            let stderr = launch.stderr.clone().filter(|_| is_first);
+            let mut session = Session::start(&Launch { stderr, ..launch.clone() })?;
+            Ok(Box::new(move |message: &str, extra: &str| session.exchange(message, extra)) as Exchange)
+        };
+        self.check_with(bounds, &start, progress)
+    }
+
+    /// Model-checks the program that `start` starts. The argument is false for the second process, which only repeats steps.
+    pub fn check_with(
+        &self,
+        bounds: Bounds,
+        start: &dyn Fn(bool) -> Result<Exchange, Stopped>,
+        progress: &(dyn Fn(Counts) + Sync),
+    ) -> Checked {
+        self.search(bounds, start, progress)
+            .unwrap_or_else(|problem| Checked { problem: Some(problem), ..Checked::default() })
+    }
+
+    fn search(
+        &self,
+        Bounds { budget, most_states }: Bounds,
+        start: &dyn Fn(bool) -> Result<Exchange, Stopped>,
+        progress: &(dyn Fn(Counts) + Sync),
+    ) -> Result<Checked, (Verdict, String)> {
+        let start = |is_first| {
+            start(is_first).map_err(|why| (Verdict::Broken, format!("{} {why}", self.command[0].display())))
+        };
+        let no_requests =
+            || format!("the model checker has no requests for the workload {}", self.workload.name());
+        let clients = Clients::of(self).ok_or_else(|| (Verdict::Unknown, no_requests()))?;
+        let mut steps = Steps::new(start(true)?, &self.nodes);
+        let mut scope =
+            Scope::new("maelstrom", "", self.nodes.len() as u32, (), Budget { retries: 0, ..budget });
+        for script in &clients.scripts {
+            scope.scripts.push(script.iter().map(|request| steps.id(request.clone())).collect());
+        }
+        let scripts = scope.scripts.clone();
+
+        CHECK.set(Some(Check { steps, clients, verdicts: HashMap::new() }));
+        let promise =
+            Promise { name: "The history is valid", judge: |calls| model::judge(calls, Vec::new()).err() };
+        let limits = Limits { states: Some(most_states), ..Limits::default() };
+        let found =
+            Cluster::<Local, Judge>::new(scope, Some(promise)).check(Engine::Bfs, 1, &limits, &|counts| {
+                progress(counts);
+                true
+            });
+        let Check { mut steps, clients, .. } = CHECK.take().expect("the search leaves its context in place");
+        let found = found.map_err(|error| (Verdict::Unknown, error.to_string()))?;
+
+        let mut checked = Checked { counts: found.counts, steps: steps.asked.len(), ..Checked::default() };
+        // No result counts if the program's steps depend on more than the checker sees.
+        if let Some(difference) = steps.repeat(start(false)?) {
+            let remedy = "Keep all state in the node's state, take time and random numbers from the library, and sort \
+                          what comes out of a hash table";
+            checked.problem =
+                Some((Verdict::Unknown, format!("the program is not deterministic: {difference}. {remedy}")));
+            return Ok(checked);
+        }
+        checked.warnings = clients.doubts.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
+        if let Some(counterexample) = &found.counterexample {
+            checked.path = story::tell(&steps, &scripts, &counterexample.actions);
+            checked.ending = counterexample.violation.story.lines().map(str::to_owned).collect();
+        }
+        let property = found.counterexample.as_ref().map(|found| &*found.violation.property);
+        checked.problem = match (property, steps.failure) {
+            (Some(STEP_FAILS) | None, Some(failure)) if failure.verdict == Verdict::Unknown => {
+                Some((Verdict::Unknown, format!("the program cannot be model-checked: {}", failure.sentence)))
+            }
+            (Some(STEP_FAILS) | None, Some(failure)) => Some((failure.verdict, failure.sentence)),
+            (Some(NO_LAST_READ), _) => Some((
+                Verdict::Unknown,
+                "a node does not serve its last read, so the nodes may differ".into(),
+            )),
+            (Some(finding), _) => Some((Verdict::Invalid, finding.into())),
+            (None, None) if !found.is_exhausted => {
+                let why = "the search reached its limit without a violation; lower the budget, or raise --max-states";
+                Some((Verdict::Unknown, why.into()))
+            }
+            (None, None) => clients
+                .unknown()
+                .map(|why| (Verdict::Unknown, format!("{why}; raise --timers or --requests"))),
+        };
+        Ok(checked)
+    }
+}

@@ -1,0 +1,125 @@
+//! The few requests that clients make in a model check, and the verdict of the workload's checker on their history.
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{model::Operation, steps::Steps};
+use crate::{Call, Findings, Outcome, Test};
+
+pub(super) struct Clients {
+    test: Test,
+    /// The request that each node gets after `init`.
+    pub(super) setup: Option<Value>,
+    /// The requests of each client, in order.
+    pub(super) scripts: Vec<Vec<Value>>,
+    /// The request that each node gets after the nodes have recovered.
+    pub(super) last_read: Option<Value>,
+    /// The first doubt of each kind, in any history.
+    pub(super) doubts: Vec<(String, String)>,
+    /// The types of the requests in all histories, and whether one of each type was served.
+    kinds: Vec<(String, bool)>,
+    /// The reason why the latest history proves too little, until one proves enough.
+    unknown: Option<String>,
+}
+
+impl Clients {
+    /// Returns `None` for a workload that is not Maelstrom's.
+    pub(super) fn of(test: &Test) -> Option<Clients> {
+        let read = json!({"type": "read"});
+        let adds = |kind: &str, field: &str, second: i64| {
+            let add = |value: i64| json!({"type": kind, field: value});
+            (vec![vec![add(1), read.clone()], vec![add(second)]], Some(read.clone()))
+        };
+        // Each client reads one key and writes the other, which shows write skew, and then reads both.
+        let transactions = |write: &str| {
+            let both = json!({"type": "txn", "txn": [["r", 0, null], ["r", 1, null]]});
+            let first = |key: u8| json!({"type": "txn", "txn": [["r", key, null], [write, 1 - key, 1]]});
+            (vec![vec![first(0), both.clone()], vec![first(1), both]], None)
+        };
+        let (scripts, last_read) = match test.workload.name() {
+            "echo" => (vec![["a", "b"].map(|echo| json!({"type": "echo", "echo": echo})).into()], None),
+            "unique-ids" => ([2, 1].map(|calls| vec![json!({"type": "generate"}); calls]).into(), None),
+            "broadcast" => adds("broadcast", "message", 2),
+            "g-set" => adds("add", "element", 2),
+            "g-counter" => adds("add", "delta", 2),
+            "pn-counter" => adds("add", "delta", -2),
+            "kafka" => {
+                let poll = json!({"type": "poll", "offsets": {"k": 0}});
+                let send = |message: u8| json!({"type": "send", "key": "k", "msg": message});
+                (vec![vec![send(1), poll.clone()], vec![send(2)]], Some(poll))
+            }
+            "lin-kv" => {
+                let read = json!({"type": "read", "key": 0});
+                let write = json!({"type": "write", "key": 0, "value": 1});
+                let cas = json!({"type": "cas", "key": 0, "from": 1, "to": 2});
+                (vec![vec![write, read.clone(), read.clone()], vec![cas, read]], None)
+            }
+            "txn-rw-register" => transactions("w"),
+            "txn-list-append" => transactions("append"),
+            _ => return None,
+        };
+        Some(Clients {
+            test: test.clone(),
+            setup: test.workload.setup(test),
+            scripts,
+            last_read,
+            doubts: Vec::new(),
+            kinds: Vec::new(),
+            unknown: Some("no request got a reply".into()),
+        })
+    }
+
+    /// Returns the first violation as the error.
+    pub(super) fn judge(&mut self, steps: &Steps, history: &[Operation]) -> Result<(), String> {
+        let (calls, mut findings) = (calls(steps, history), Findings::default());
+        self.test.check_calls(&calls, &mut findings);
+        if let Some(finding) = findings.violations.first() {
+            return Err(format!("{}: {}", finding.kind, finding.text.trim_end_matches(':')));
+        }
+        for doubt in findings.doubts {
+            if self.doubts.iter().all(|(kind, _)| *kind != doubt.kind) {
+                self.doubts.push((doubt.kind, doubt.text));
+            }
+        }
+        for call in calls.iter().filter(|call| !call.is_final) {
+            match self.kinds.iter_mut().find(|(kind, _)| kind == call.kind()) {
+                Some((_, is_served)) => *is_served |= call.is_served(),
+                None => self.kinds.push((call.kind().into(), call.is_served())),
+            }
+        }
+        if self.unknown.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
+            let is_whole = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
+            let unread = (!is_whole).then(|| "the network never became quiet for the last reads".into());
+            self.unknown = unread.or(findings.unknown.pop());
+        }
+        Ok(())
+    }
+
+    /// Says why all histories together prove too little. A node that refuses every request breaks no safety property.
+    pub(super) fn unknown(&self) -> Option<String> {
+        let unserved = self.kinds.iter().find(|(_, is_served)| !is_served);
+        unserved.map(|(kind, _)| format!("no `{kind}` request was served")).or(self.unknown.clone())
+    }
+}
+
+fn calls(steps: &Steps, history: &[Operation]) -> Vec<Call> {
+    let mut calls: Vec<Call> = Vec::new();
+    for (place, operation) in history.iter().enumerate() {
+        let reply = operation.returned.map(|(_, body)| steps.text(body));
+        // A client goes on under a new number after a call with an unknown outcome.
+        let earlier = history[..place].iter().rposition(|other| other.client == operation.client);
+        let earlier = earlier.map(|place| &calls[place]).filter(|call| call.outcome != Outcome::Unknown);
+        calls.push(Call {
+            process: earlier.map_or(place as u64, |call| call.process),
+            node: operation.last_read_of.unwrap_or(0),
+            node_name: operation.last_read_of.map_or("a node", |node| &steps.names[node]).into(),
+            request: steps.value(operation.request),
+            reply: reply.map(Into::into),
+            outcome: reply.map_or(Outcome::Unknown, Outcome::of),
+            began: Duration::from_millis(operation.called),
+            ended: Duration::from_millis(operation.returned.map_or(1_000_000, |(at, _)| at)),
+            is_final: operation.last_read_of.is_some(),
+        });
+    }
+    calls
+}

@@ -1,0 +1,134 @@
+//! The end of a test, played from a quiet state: the nodes recover without faults, and then each answers a last read.
+//!
+//! The search itself only finds what goes wrong within its budget of timers. A value that never spreads shows only here.
+use std::collections::VecDeque;
+
+use synod_protocol::Violation;
+
+use super::{
+    model::{Check, Local, NO_LAST_READ, Operation, request},
+    steps::{Id, Sent, Steps},
+};
+use crate::Outcome;
+
+/// Every timer expires this often before the last reads, unless a round changes no node.
+const ROUNDS: usize = 20;
+/// A round that delivers this many messages is cut off, because the nodes may answer each other for ever.
+const MOST_DELIVERIES: usize = 1000;
+/// The last reads come from this client, whose number no script has.
+const READER: u32 = 99;
+
+/// Judges a history, after adding the last reads of these nodes.
+pub(super) fn judge(
+    check: &mut Check,
+    mut history: Vec<Operation>,
+    nodes: Vec<Local>,
+) -> Result<(), Violation> {
+    let Check { steps, clients, .. } = check;
+    let mut story = String::new();
+    if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
+        let mut ending =
+            Ending { steps, nodes, flying: VecDeque::new(), replies: Vec::new(), is_void: false };
+        ending.recover();
+        story += "Then the nodes recover: their timers expire again and again, and every message arrives.\n";
+        let mut are_all_read = true;
+        for node in 0..ending.nodes.len() {
+            let (call, called) = (node as u64 + 1, 2 * history.len() as u64);
+            let message = request(ending.steps, READER, call, read.clone());
+            let reply = ending.call(node, call, message);
+            are_all_read &= reply.is_some_and(|body| Outcome::of(ending.steps.text(body)) == Outcome::Ok);
+            let name = &ending.steps.names[node];
+            story += &match reply {
+                Some(body) => format!("{name} answers the last read with {}.\n", ending.steps.brief(body)),
+                None => format!("{name} does not answer the last read.\n"),
+            };
+            let (request, returned) = (ending.steps.id(read.clone()), reply.map(|body| (called + 1, body)));
+            history.push(Operation {
+                client: READER + node as u32,
+                request,
+                called,
+                returned,
+                last_read_of: Some(node),
+            });
+        }
+        if ending.is_void {
+            // The failure is reported where it first happened, which may be in another state.
+            let verdict = ending.nodes.iter().try_for_each(Local::verdict);
+            let story = "Then the nodes recover, and each gets a last read.\n".into();
+            return verdict.map_err(|violation| Violation { story, ..violation });
+        }
+        if !are_all_read {
+            return Err(Violation::new(NO_LAST_READ, story));
+        }
+    }
+    // The property of the violation is the checker's finding.
+    clients.judge(steps, &history).map_err(|finding| Violation { property: finding.into(), story })
+}
+
+struct Ending<'a> {
+    steps: &'a mut Steps,
+    nodes: Vec<Local>,
+    flying: VecDeque<(usize, Id)>,
+    /// The replies to the last reads, with the numbers of their calls.
+    replies: Vec<(u64, Id)>,
+    /// A step had no outcome, so the reads mean nothing.
+    is_void: bool,
+}
+
+impl Ending<'_> {
+    fn recover(&mut self) {
+        for _ in 0..ROUNDS {
+            let before = self.nodes.clone();
+            self.round();
+            if self.nodes == before {
+                break;
+            }
+        }
+    }
+
+    fn call(&mut self, node: usize, call: u64, message: Id) -> Option<Id> {
+        self.handle(node, message);
+        self.deliver();
+        for _ in 0..ROUNDS {
+            if self.replies.iter().any(|reply| reply.0 == call) {
+                break;
+            }
+            self.round();
+        }
+        self.replies.iter().find(|reply| reply.0 == call).map(|reply| reply.1)
+    }
+
+    /// Messages are fast here: each timer's messages arrive before the next timer expires.
+    fn round(&mut self) {
+        for node in 0..self.nodes.len() {
+            for timer in self.nodes[node].timers.clone() {
+                if self.nodes[node].timers.contains(&timer) {
+                    let message = self.nodes[node].expire(self.steps, timer);
+                    self.handle(node, message);
+                    self.deliver();
+                }
+            }
+        }
+    }
+
+    fn deliver(&mut self) {
+        for _ in 0..MOST_DELIVERIES {
+            let Some((to, message)) = self.flying.pop_front() else { break };
+            self.handle(to, message);
+        }
+    }
+
+    fn handle(&mut self, node: usize, message: Id) {
+        let Some(outcome) = self.nodes[node].take(self.steps, message, None) else {
+            self.is_void = true;
+            return;
+        };
+        for sent in &outcome.sent {
+            match *sent {
+                Sent::Message { to, message } => self.flying.push_back((to, message)),
+                Sent::Reply { client: READER, call, body } => self.replies.push((call, body)),
+                Sent::Reply { .. } => {}
+            }
+        }
+    }
+}

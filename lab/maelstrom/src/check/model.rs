@@ -1,0 +1,246 @@
+//! A stepped program as a [`Node`] of the model checker.
+//!
+//! A `Node` is plain data and cannot hold a process. The search therefore runs on one thread, and finds the process in [`CHECK`].
+use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use synod_model_check::{Call, Moment, Seen, Watch};
+use synod_programs::stepped::live_records;
+use synod_protocol::{Caller, ClientId, Durable, Effects, Message, Never, Node, NodeId, Violation};
+
+use super::{
+    clients::Clients,
+    steps::{Id, Input, Outcome, Sent, Steps},
+};
+
+/// The property that a step breaks if the program fails in it, or cannot be checked.
+pub(super) const STEP_FAILS: &str = "Every step ends well";
+/// The property that a node breaks if it does not answer its last read, which leaves the verdict open.
+pub(super) const NO_LAST_READ: &str = "Every node answers its last read";
+
+/// The record that a node has sent a request. The libraries number their requests from the clock at `init`, so each such record moves
+/// the clock of the next life by a second, and two lives never use the same `msg_id`.
+const SENT_A_REQUEST: Id = Id::MAX;
+
+thread_local! {
+    pub(super) static CHECK: RefCell<Option<Check>> = const { RefCell::new(None) };
+}
+
+/// Everything that a search needs besides its states.
+pub(super) struct Check {
+    pub(super) steps: Steps,
+    pub(super) clients: Clients,
+    /// The verdicts so far. The nodes are part of the key if the verdict is about the last reads.
+    pub(super) verdicts: HashMap<(Vec<Operation>, Vec<Local>), Result<(), Violation>>,
+}
+
+pub(super) fn with_check<T>(work: impl FnOnce(&mut Check) -> T) -> T {
+    CHECK.with_borrow_mut(|check| work(check.as_mut().expect("a search is running on this thread")))
+}
+
+/// One call of a client. Its times are positions in the order of all calls and returns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Operation {
+    pub(super) client: u32,
+    pub(super) request: Id,
+    pub(super) called: u64,
+    pub(super) returned: Option<(u64, Id)>,
+    /// The node, if this is one of the last reads. The checker's history does not keep the nodes of other calls.
+    pub(super) last_read_of: Option<usize>,
+}
+
+/// One node of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Local {
+    index: usize,
+    state: Id,
+    /// The names of the timers that are set, in the order of their numbers.
+    pub(super) timers: Vec<Id>,
+    has_failed: bool,
+}
+
+impl Local {
+    /// Handles a message. A step without an outcome changes nothing, except that the first failure marks its node.
+    pub(super) fn take(
+        &mut self,
+        steps: &mut Steps,
+        message: Id,
+        boot: Option<(u64, Id)>,
+    ) -> Option<Rc<Outcome>> {
+        let input = Input { node: self.index, state: self.state, message, boot };
+        let outcome = steps.take(input);
+        self.has_failed |= steps.failure.as_ref().is_some_and(|failure| failure.input == input);
+        let outcome = outcome?;
+        self.state = outcome.state;
+        for &(name, is_set) in &outcome.timers {
+            self.timers.retain(|other| *other != name);
+            if is_set {
+                self.timers.insert(self.timers.partition_point(|other| *other < name), name);
+            }
+        }
+        Some(outcome)
+    }
+
+    /// Unsets a timer, and returns the message that says that it expired.
+    pub(super) fn expire(&mut self, steps: &mut Steps, timer: Id) -> Id {
+        self.timers.retain(|other| *other != timer);
+        let body = json!({"type": "timer", "name": steps.text(timer)});
+        steps.message("synod", &body)
+    }
+
+    pub(super) fn verdict(&self) -> Result<(), Violation> {
+        if self.has_failed { Err(Violation::new(STEP_FAILS, "")) } else { Ok(()) }
+    }
+
+    fn handle(&mut self, steps: &mut Steps, message: Id, boot: Option<(u64, Id)>, out: &mut Effects<Local>) {
+        let Some(outcome) = self.take(steps, message, boot) else { return };
+        // The records come first and as one, because the stepped mode makes them durable together, before any message leaves.
+        for record in outcome.records.into_iter().chain(outcome.sends_request.then_some(SENT_A_REQUEST)) {
+            out.persist(record);
+        }
+        for &(name, is_set) in &outcome.timers {
+            if is_set {
+                out.set_timer(name, Duration::from_millis(1)..Duration::from_millis(2));
+            } else {
+                out.cancel_timer(name);
+            }
+        }
+        for sent in &outcome.sent {
+            match *sent {
+                Sent::Message { to, message } => out.send(NodeId(to as u32 + 1), Envelope(message)),
+                Sent::Reply { client: 0, .. } => {}
+                Sent::Reply { client, call, body } => {
+                    let via = NodeId(self.index as u32 + 1);
+                    out.reply(Caller { client: ClientId(client), number: call, via }, body);
+                }
+            }
+        }
+    }
+}
+
+/// Returns the message that carries a client's request. Client 0 sets the nodes up.
+pub(super) fn request(steps: &mut Steps, client: u32, call: u64, mut body: Value) -> Id {
+    body["msg_id"] = call.into();
+    steps.message(&format!("c{client}"), &body)
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Envelope(pub(super) Id);
+
+impl Message for Envelope {
+    fn kind(&self) -> &'static str {
+        "message"
+    }
+}
+
+/// The records of each step that wrote any.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Disk(Vec<Id>);
+
+impl Durable for Disk {
+    type Record = Id;
+    fn apply(&mut self, record: &Id) {
+        self.0.push(*record);
+    }
+}
+
+impl Node for Local {
+    type Config = ();
+    type Message = Envelope;
+    type Timer = Id;
+    type Request = Id;
+    type Response = Id;
+    type Event = Never;
+    type Record = Id;
+    type Durable = Disk;
+    type View = ();
+
+    fn boot(id: NodeId, (): &(), disk: Disk, out: &mut Effects<Local>) -> Local {
+        with_check(|Check { steps, clients, .. }| {
+            let (mut now, mut records) = (0, Vec::new());
+            for id in disk.0 {
+                match id {
+                    SENT_A_REQUEST => now += 1_000_000_000,
+                    _ => records.extend(steps.text(id).lines().map(str::to_owned)),
+                }
+            }
+            let mut boot = Some((now, steps.id_of_text(&live_records(&records))));
+            let index = id.0 as usize - 1;
+            let mut node =
+                Local { index, state: steps.id(Value::Null), timers: Vec::new(), has_failed: false };
+            let init = json!({"type": "init", "node_id": steps.names[index], "node_ids": steps.names});
+            for (body, call) in [init].into_iter().chain(clients.setup.clone()).zip(1..) {
+                let message = request(steps, 0, call, body);
+                node.handle(steps, message, boot.take(), out);
+            }
+            node
+        })
+    }
+
+    fn on_message(&mut self, _: NodeId, message: &Envelope, out: &mut Effects<Local>) {
+        with_check(|check| self.handle(&mut check.steps, message.0, None, out));
+    }
+
+    fn on_timer(&mut self, timer: Id, out: &mut Effects<Local>) {
+        with_check(|Check { steps, .. }| {
+            let message = self.expire(steps, timer);
+            self.handle(steps, message, None, out);
+        });
+    }
+
+    fn on_request(&mut self, from: Caller, body: &Id, out: &mut Effects<Local>) {
+        with_check(|Check { steps, .. }| {
+            let body = steps.value(*body);
+            let message = request(steps, from.client.0, from.number, body);
+            self.handle(steps, message, None, out);
+        });
+    }
+
+    fn view(&self) {}
+}
+
+/// Reports a step that failed, and judges the last reads in every quiet state.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Judge;
+
+impl Watch<Local> for Judge {
+    const ALWAYS: &'static [&'static str] = &[STEP_FAILS];
+    const SOMETIMES: &'static [&'static str] = &[];
+    const JUDGES_QUIET_STATES: bool = true;
+
+    fn watch(&mut self, moment: &Moment<'_, Local>, _: &mut Seen) -> Result<(), Violation> {
+        moment.after.verdict()
+    }
+
+    fn quiet(
+        &self,
+        nodes: &mut dyn Iterator<Item = &Local>,
+        calls: &[Call<'_, Local>],
+    ) -> Result<(), Violation> {
+        if with_check(|check| check.clients.last_read.is_none()) {
+            return Ok(());
+        }
+        judge(calls, nodes.cloned().collect())
+    }
+}
+
+/// Judges a history with the workload's checker. If there are nodes, they first recover and answer the last reads.
+pub(super) fn judge(calls: &[Call<'_, Local>], nodes: Vec<Local>) -> Result<(), Violation> {
+    let operation = |call: &Call<'_, Local>| Operation {
+        client: call.client.0,
+        request: *call.request,
+        called: call.called,
+        returned: call.returned.map(|(at, body)| (at, *body)),
+        last_read_of: None,
+    };
+    let key = (calls.iter().map(operation).collect::<Vec<_>>(), nodes);
+    with_check(|check| {
+        if let Some(verdict) = check.verdicts.get(&key) {
+            return verdict.clone();
+        }
+        let verdict = super::ending::judge(check, key.0.clone(), key.1.clone());
+        check.verdicts.insert(key, verdict.clone());
+        verdict
+    })
+}

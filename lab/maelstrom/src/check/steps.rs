@@ -1,0 +1,233 @@
+//! A stepped program as a pure function from a state and an input to a new state and effects.
+//!
+//! One process serves all nodes, and takes each step once. Every JSON text gets a number, so a state of the cluster is a few words.
+use std::{collections::HashMap, rc::Rc};
+
+use serde_json::{Value, json};
+use synod_programs::{Stopped, stepped::Step};
+
+use crate::{Services, Verdict, call::in_brief, message::Message};
+
+/// The number of a text. Equal JSON values have equal numbers.
+pub(super) type Id = u32;
+
+/// A running program, called like [`Session::exchange`](synod_programs::stepped::Session::exchange).
+pub type Exchange = Box<dyn FnMut(&str, &str) -> Result<Step, Stopped>>;
+
+/// The second process repeats at most this many steps.
+const MOST_REPEATED: usize = 20_000;
+
+/// All that a step depends on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Input {
+    pub(super) node: usize,
+    pub(super) state: Id,
+    /// The message's `src` and `body`, as a JSON object.
+    pub(super) message: Id,
+    /// The `now` and `records` of an `init`.
+    pub(super) boot: Option<(u64, Id)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Sent {
+    /// A message, with `src` and `body`, for the node at this index.
+    Message { to: usize, message: Id },
+    /// The body of a reply to a client's call.
+    Reply { client: u32, call: u64, body: Id },
+}
+
+/// What a step does.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Outcome {
+    pub(super) state: Id,
+    pub(super) sent: Vec<Sent>,
+    /// The names of timers, and whether each is set or cancelled.
+    pub(super) timers: Vec<(Id, bool)>,
+    /// The step's records, one on each line.
+    pub(super) records: Option<Id>,
+    /// A message to a node has a `msg_id`.
+    pub(super) sends_request: bool,
+}
+
+/// Why a step has no outcome.
+#[derive(Clone, Debug)]
+pub(super) struct Failure {
+    pub(super) input: Input,
+    /// The verdict is `Unknown` if the program may be right, and `Broken` otherwise.
+    pub(super) verdict: Verdict,
+    pub(super) sentence: String,
+}
+
+pub(super) struct Steps {
+    program: Exchange,
+    pub(super) names: Vec<String>,
+    texts: Vec<Rc<str>>,
+    ids: HashMap<Rc<str>, Id>,
+    outcomes: HashMap<Input, Rc<Outcome>>,
+    /// The inputs that the program has handled, in order.
+    pub(super) asked: Vec<Input>,
+    /// The program takes no step after its first failure.
+    pub(super) failure: Option<Failure>,
+}
+
+impl Steps {
+    pub(super) fn new(program: Exchange, nodes: &[String]) -> Steps {
+        Steps {
+            program,
+            names: nodes.to_vec(),
+            texts: Vec::new(),
+            ids: HashMap::new(),
+            outcomes: HashMap::new(),
+            asked: Vec::new(),
+            failure: None,
+        }
+    }
+
+    pub(super) fn id_of_text(&mut self, text: &str) -> Id {
+        if let Some(id) = self.ids.get(text) {
+            return *id;
+        }
+        let (text, id) = (Rc::<str>::from(text), self.texts.len() as Id);
+        self.texts.push(text.clone());
+        self.ids.insert(text, id);
+        id
+    }
+
+    pub(super) fn id(&mut self, mut value: Value) -> Id {
+        value.sort_all_objects();
+        self.id_of_text(&value.to_string())
+    }
+
+    pub(super) fn text(&self, id: Id) -> &str {
+        &self.texts[id as usize]
+    }
+
+    pub(super) fn value(&self, id: Id) -> Value {
+        serde_json::from_str(self.text(id)).unwrap_or_default()
+    }
+
+    pub(super) fn message(&mut self, src: &str, body: &Value) -> Id {
+        self.id(json!({"src": src, "body": body}))
+    }
+
+    /// Prints a body for people.
+    pub(super) fn brief(&self, body: Id) -> String {
+        in_brief(&self.value(body))
+    }
+
+    /// Returns `None` if this step fails, or if it is new and an earlier step has failed.
+    pub(super) fn take(&mut self, input: Input) -> Option<Rc<Outcome>> {
+        if let Some(outcome) = self.outcomes.get(&input) {
+            return Some(outcome.clone());
+        }
+        if self.failure.is_some() {
+            return None;
+        }
+        match self.ask(input) {
+            Ok(outcome) => {
+                let outcome = Rc::new(outcome);
+                self.outcomes.insert(input, outcome.clone());
+                self.asked.push(input);
+                Some(outcome)
+            }
+            Err((verdict, predicate)) => {
+                self.failure = Some(Failure { input, verdict, sentence: self.about(input, &predicate) });
+                None
+            }
+        }
+    }
+
+    /// Repeats the steps in a fresh process, and describes the first one that ends differently. The order is reversed, because state
+    /// outside `state` would develop in the same way in the same order.
+    pub(super) fn repeat(&mut self, fresh: Exchange) -> Option<String> {
+        self.program = fresh;
+        for place in (0..self.asked.len().min(MOST_REPEATED)).rev() {
+            let input = self.asked[place];
+            let first = self.outcomes[&input].clone();
+            let difference = match self.ask(input) {
+                Ok(second) if second == *first => continue,
+                Ok(second) if second.state != first.state => {
+                    let [first, second] = [first.state, second.state].map(|state| self.text(state));
+                    format!("ended in the state {first:.300} in one process and in {second:.300} in another")
+                }
+                Ok(_) => "had other messages, timers or records in a second process".into(),
+                Err((_, predicate)) => format!("worked in one process, and in another it {predicate}"),
+            };
+            return Some(self.about(input, &difference));
+        }
+        None
+    }
+
+    fn about(&self, input: Input, predicate: &str) -> String {
+        let (node, message) = (&self.names[input.node], self.value(input.message));
+        let (body, src) = (in_brief(&message["body"]), message["src"].as_str().unwrap_or_default());
+        format!("when it handled {body} from {src}, {node} {predicate}")
+    }
+
+    /// An error has the verdict of a [`Failure`], and the predicate of its sentence.
+    fn ask(&mut self, input: Input) -> Result<Outcome, (Verdict, String)> {
+        let (name, mut message) = (self.names[input.node].clone(), self.value(input.message));
+        message["dest"] = name.as_str().into();
+        let clock = match input.boot {
+            Some((now, records)) => format!("\"now\":{now},\"seed\":0,\"records\":{}", self.text(records)),
+            None => "\"now\":0".into(),
+        };
+        let extra = format!("{clock},\"state\":{}", self.text(input.state));
+        let mut step = (self.program)(&message.to_string(), &extra).map_err(|stopped| {
+            let verdict =
+                if matches!(stopped, Stopped::Spins(_)) { Verdict::Unknown } else { Verdict::Broken };
+            (verdict, stopped.to_string())
+        })?;
+        if let Some(reason) = step.done["uncheckable"].as_str() {
+            return Err((Verdict::Unknown, format!("reported that it {reason:.200}")));
+        }
+        let state = step.done.get_mut("state").map(Value::take);
+        let state = self.id(state.ok_or((Verdict::Unknown, "returned no `state` with its `done`".into()))?);
+        let mut outcome = Outcome { state, ..Outcome::default() };
+        let mut sent = Vec::new();
+        for line in step.lines.iter().filter(|line| !line.trim().is_empty()) {
+            let bad = |why| (Verdict::Broken, Stopped::BadLine { line: line.clone(), why }.to_string());
+            let Message { dest, body, .. } = Message::read(line).map_err(bad)?;
+            let mut body = serde_json::from_str::<Value>(&body).map_err(|_| bad("is not JSON".into()))?;
+            body.sort_all_objects();
+            // The network keeps no order, so the order of a step's messages must not count as a difference.
+            let key = format!("{dest} {body}");
+            sent.insert(sent.partition_point(|(other, _, _)| *other < key), (key, dest, body));
+        }
+        for (_, dest, body) in sent {
+            self.address(&name, &dest, body, &mut outcome)?;
+        }
+        outcome.timers =
+            step.timers.iter().map(|timer| (self.id_of_text(&timer.name), timer.delay.is_some())).collect();
+        outcome.records = (!step.records.is_empty()).then(|| self.id_of_text(&step.records.join("\n")));
+        Ok(outcome)
+    }
+
+    fn address(
+        &mut self,
+        src: &str,
+        dest: &str,
+        mut body: Value,
+        outcome: &mut Outcome,
+    ) -> Result<(), (Verdict, String)> {
+        if let Some(to) = self.names.iter().position(|name| name == dest) {
+            outcome.sends_request |= !body["msg_id"].is_null();
+            outcome.sent.push(Sent::Message { to, message: self.message(src, &body) });
+        } else if let Some(client) = dest.strip_prefix('c').and_then(|number| number.parse().ok()) {
+            let call = body["in_reply_to"].as_u64().unwrap_or_default();
+            // The ids say nothing more, and would only tell equal histories apart.
+            if let Some(fields) = body.as_object_mut() {
+                fields.retain(|field, _| field != "msg_id" && field != "in_reply_to");
+            }
+            outcome.sent.push(Sent::Reply { client, call, body: self.id(body) });
+        } else if Services::NAMES.contains(&dest) {
+            return Err((
+                Verdict::Unknown,
+                format!("sent a message to {dest}, and the model checker has no services"),
+            ));
+        } else {
+            return Err((Verdict::Broken, format!("sent a message to `{dest:.50}`, which does not exist")));
+        }
+        Ok(())
+    }
+}

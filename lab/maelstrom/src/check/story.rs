@@ -1,0 +1,65 @@
+//! A counterexample in plain words.
+use synod_model_check::{Action, Content, Packet};
+use synod_protocol::{Answer, Input, NodeId, Place};
+
+use super::{
+    model::Local,
+    steps::{Id, Steps},
+};
+use crate::call::in_brief;
+
+/// Returns a sentence for each action.
+pub(super) fn tell(steps: &Steps, scripts: &[Vec<Id>], actions: &[Action<Local>]) -> Vec<String> {
+    let node = |id: NodeId| steps.names[id.0 as usize - 1].clone();
+    let name = |place: Place| match place {
+        Place::Node(id) => node(id),
+        Place::Client(id) => format!("c{}", id.0),
+        Place::Network => "the network".into(),
+    };
+    let parts = |packet: &Packet<Local>| {
+        let body = match &packet.content {
+            Content::Input(Input::Message(_, message)) => in_brief(&steps.value(message.0)["body"]),
+            Content::Answer(_, Answer::Done(body)) => steps.brief(*body),
+            _ => packet.kind().into(),
+        };
+        (name(packet.from), name(packet.to), body)
+    };
+    // Clients are numbered in the order of their first calls. Each entry has a script and the number of its calls so far.
+    let mut clients: Vec<(u8, usize)> = Vec::new();
+    let mut sentence = |action: &Action<Local>| match action {
+        Action::Call { script, via } => {
+            let client = clients.iter().position(|(other, _)| other == script).unwrap_or_else(|| {
+                clients.push((*script, 0));
+                clients.len() - 1
+            });
+            let request = scripts[usize::from(*script)][clients[client].1];
+            clients[client].1 += 1;
+            format!("{} receives {} from c{}.", node(*via), steps.brief(request), client + 1)
+        }
+        Action::Deliver { packet, again } => {
+            let (from, to, body) = parts(packet);
+            format!(
+                "{to} receives {body} from {from}{}.",
+                if *again { ", and the network keeps a copy" } else { "" }
+            )
+        }
+        Action::Drop { packet } => {
+            let (from, to, body) = parts(packet);
+            format!("The network loses {body} from {from} to {to}.")
+        }
+        Action::Fire { node: id, timer } => {
+            format!("The timer `{}` of {} expires.", steps.text(*timer), node(*id))
+        }
+        Action::Crash { node: id, lose: 0, .. } => format!("{} crashes.", node(*id)),
+        Action::Crash { node: id, .. } => {
+            format!(
+                "{} crashes before its latest records are durable, so the messages after them never leave.",
+                node(*id)
+            )
+        }
+        Action::Boot { node: id } => format!("{} starts again with its records.", node(*id)),
+        // These clients never retry, and these nodes make no random choices.
+        Action::Retry { .. } | Action::Choosing { .. } | Action::Start { .. } => action.to_string(),
+    };
+    actions.iter().map(&mut sentence).collect()
+}
