@@ -49,6 +49,11 @@ pub(crate) const STEPS: &[Step] = &[
         asks: "do five real processes of Raft keep their promises through half a minute of faults?",
         run: torture,
     },
+    Step {
+        name: "any-language",
+        asks: "do the libraries for Python and Go pass their tests, and their nodes Synod's? (needs both)",
+        run: any_language,
+    },
     Step { name: "tlc", asks: "does TLC find the numbers of the larger models? (needs Java)", run: tlc },
     Step {
         name: "deny",
@@ -149,6 +154,14 @@ fn torture() -> Result<()> {
     must_hold(
         synod.args(["torture", "raft", "--for=30s", "--rate=300", "--out"]).arg(target()?.join("torture")),
     )
+}
+
+fn any_language() -> Result<()> {
+    for (tool, argument) in [("python3", "--version"), ("go", "version")] {
+        let has_tool = Command::new(tool).arg(argument).stdout(Stdio::null()).status();
+        ensure!(has_tool.is_ok(), Missing("python3 or go; install them, or use --skip any-language"));
+    }
+    must_hold(Command::new(root().join("scripts/any-language")).arg("--synod").arg(built_for_tests("synod")?))
 }
 
 fn tlc() -> Result<()> {
