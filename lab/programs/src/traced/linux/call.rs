@@ -32,8 +32,9 @@ pub(super) struct Progress {
     place: (u64, u64),
     pub(super) deadline: Option<u64>,
     pub(super) written: u64,
-    /// Whether the call may now go to the kernel: its file is ready, or its thread has rested.
-    pub(super) is_cleared: bool,
+    /// Whether the call's file was ready, and no other thread has run since.
+    pub(super) is_ready: bool,
+    pub(super) has_rested: bool,
 }
 
 /// The decision about a call.

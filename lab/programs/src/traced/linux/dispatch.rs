@@ -35,13 +35,12 @@ fn handler(number: i64) -> Option<Handler> {
         SYS_read | SYS_readv | SYS_recvfrom | SYS_recvmsg => Traced::read,
         SYS_write | SYS_writev | SYS_sendto | SYS_sendmsg => Traced::write,
         SYS_poll | SYS_ppoll | SYS_select | SYS_pselect6 | SYS_epoll_wait | SYS_epoll_pwait => Traced::poll,
+        SYS_connect => Traced::connect,
         SYS_flock => Traced::lock_file,
-        SYS_close | SYS_close_range | SYS_dup2 | SYS_dup3 | SYS_shutdown | SYS_connect | SYS_epoll_ctl => {
-            |traced, _| {
-                traced.files_change();
-                Ok(Next::Pass)
-            }
-        }
+        SYS_close | SYS_close_range | SYS_dup2 | SYS_dup3 | SYS_shutdown | SYS_epoll_ctl => |traced, _| {
+            traced.files_change();
+            Ok(Next::Pass)
+        },
 
         // Processes and signals. The first three stop so that the driver reads the clock from memory that is about to vanish.
         SYS_exit | SYS_exit_group | SYS_execve => |_, _| Ok(Next::Pass),
@@ -51,6 +50,7 @@ fn handler(number: i64) -> Option<Handler> {
         }
         SYS_pause | SYS_rt_sigsuspend | SYS_rt_sigtimedwait => Traced::wait_for_signal,
         SYS_getpid => |traced, call| Ok(Next::Answer(traced.process(call.process)?.alias.into())),
+        SYS_getppid => Traced::tell_parent,
         SYS_getpgid | SYS_getsid | SYS_prlimit64 => Traced::call_with_real_id,
         SYS_setpgid | SYS_setsid | SYS_sched_setaffinity => |_, _| Ok(Next::Answer(0)),
 

@@ -15,6 +15,7 @@ use super::{
     call::{Call, Next, error},
     scheduler::Wait,
     streams::Stream,
+    unsupported,
 };
 use crate::MOST_BYTES;
 
@@ -66,7 +67,7 @@ impl Traced {
             }
             Kind::Pipe | Kind::Socket | Kind::Event => {
                 let blocks = blocks(call)?;
-                if blocks && !call.progress.is_cleared {
+                if blocks && !call.progress.is_ready {
                     return self.await_ready(call, libc::POLLIN);
                 }
                 // A read makes room for a writer.
@@ -106,7 +107,7 @@ impl Traced {
 
     /// A blocking write returns only when all bytes are written, so a large one takes an attempt for each piece.
     fn write_in_pieces(&mut self, call: &mut Call, room: u64) -> Tracing<Next> {
-        if !call.progress.is_cleared {
+        if !call.progress.is_ready {
             return self.await_ready(call, libc::POLLOUT);
         }
         self.files_change();
@@ -126,7 +127,7 @@ impl Traced {
         let number = if call.number == libc::SYS_writev { libc::SYS_write } else { call.number };
         let result = self.execute(call, number, arguments)?;
         call.progress.written += result.max(0) as u64;
-        call.progress.is_cleared = false;
+        call.progress.is_ready = false;
         Ok(match call.progress.written {
             0 => Next::Answer(result),
             written if result > 0 && written < total => Next::Again,
@@ -138,8 +139,18 @@ impl Traced {
         let pollfd = u64::from(call.arguments[0] as u32) | (events as u64) << 32;
         let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
         let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
-        call.progress.is_cleared = ready > 0;
+        call.progress.is_ready = ready > 0;
         Ok(if ready == 0 { Next::Park(Wait::Files) } else { Next::Again })
+    }
+
+    /// The other end of a network connection would live in real time.
+    pub(super) fn connect(&mut self, call: &mut Call) -> Tracing<Next> {
+        let family = call.memory.u32(call.arguments[1], 0)? & 0xffff;
+        if [libc::AF_INET, libc::AF_INET6].contains(&(family as i32)) {
+            return unsupported("a network connection");
+        }
+        self.files_change();
+        Ok(Next::Pass)
     }
 
     /// The holder of a lock may be another node, so a thread that waits for the lock asks again each millisecond.

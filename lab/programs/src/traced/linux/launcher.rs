@@ -35,10 +35,10 @@ const AS_PROBE: &str = "--synod-traced-probe";
 const NO_PTRACE: i32 = 250;
 const NO_SECCOMP: i32 = 251;
 
-/// The program does not inherit variables whose names begin like this. They differ from terminal to terminal, and the size of the
-/// environment moves addresses, which can change the order of a hash table.
-const VOLATILE: &str = "COLORTERM COLUMNS DBUS_ DISPLAY GITHUB_ GNOME_ INVOCATION_ID JOURNAL_STREAM KITTY_ KONSOLE_ LINES LS_COLORS \
-    OLDPWD SHLVL SSH_ STY SYSTEMD_ TERM TMUX VSCODE_ WAYLAND_ WINDOW WSL_ WT_ XAUTHORITY XDG_SESSION";
+/// The program does not inherit these variables. They differ from terminal to terminal, and the size of the environment moves
+/// addresses, which can change the order of a hash table.
+const VOLATILE: &str = "_ COLORTERM COLUMNS DBUS_* DISPLAY GITHUB_* GNOME_* INVOCATION_ID JOURNAL_STREAM KITTY_* KONSOLE_* LINES \
+    LS_COLORS OLDPWD SHLVL SSH_* STY SYSTEMD_* TERM TERM_* TMUX TMUX_* VSCODE_* WAYLAND_* WINDOWID WSL_* WT_* XAUTHORITY XDG_SESSION_*";
 
 /// Without a call of [`launch_if_asked`], the launcher would run the executable's own `main`.
 static CAN_LAUNCH: AtomicBool = AtomicBool::new(false);
@@ -123,7 +123,10 @@ pub(super) fn spawn(launch: &Launch, [stdin, stdout, stderr]: [Stdio; 3]) -> io:
 fn set_environment(launcher: &mut Command, launch: &Launch) {
     for (name, _) in env::vars_os() {
         let text = name.to_string_lossy();
-        if text == "_" || VOLATILE.split(' ').any(|start| text.starts_with(start)) {
+        let fits = |pattern: &str| {
+            pattern.strip_suffix('*').map_or(text == pattern, |start| text.starts_with(start))
+        };
+        if VOLATILE.split(' ').any(fits) {
             launcher.env_remove(&name);
         }
     }

@@ -27,7 +27,6 @@ pub(super) struct Process {
     pub(super) memory: Rc<Memory>,
 }
 
-#[derive(Clone)]
 pub(super) struct Thread {
     pub(super) process: Pid,
     /// Whether the thread is stopped at a call about which the driver has yet to decide.
@@ -39,9 +38,11 @@ pub(super) struct Thread {
     pub(super) core: Option<usize>,
 }
 
-/// Real ids are below 2²², so an alias never names another process of the machine.
+/// Real ids are below this one, so an alias never names another process of the machine.
+const ALIAS_OF_TRACER: i32 = 1 << 22;
+
 pub(super) fn first_alias(random: &mut Random) -> i32 {
-    (1 << 22) + (random.draw() >> 35) as i32
+    ALIAS_OF_TRACER + 1 + (random.draw() >> 35) as i32
 }
 
 impl Traced {
@@ -183,6 +184,11 @@ impl Traced {
             }
         }
         Ok(())
+    }
+
+    pub(super) fn tell_parent(&mut self, call: &mut Call) -> Tracing<Next> {
+        let parent = Pid::from_raw(self.execute(call, call.number, call.arguments)? as i32);
+        Ok(Next::Answer(self.process(parent).map_or(ALIAS_OF_TRACER, |parent| parent.alias).into()))
     }
 
     /// Handles `wait4` and `waitid`: asks with `WNOHANG`, and parks the thread if no child has ended.

@@ -75,6 +75,7 @@ impl Traced {
         self.group.note_running(thread);
         let state = self.thread(thread)?;
         let (process, is_at_call) = (state.process, mem::take(&mut state.is_at_call));
+        state.attempts.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.show_clock(&memory);
         if is_at_call && !self.decide(thread)? {
@@ -143,14 +144,14 @@ impl Traced {
         };
         match next {
             Next::Pass => {}
-            Next::Poll if call.progress.is_cleared => {}
+            Next::Poll if call.progress.has_rested => {}
             Next::Poll => {
                 let state = self.thread(thread)?;
                 state.polls += 1;
                 let polls = state.polls;
                 if polls > FREE_POLLS || call.number == libc::SYS_sched_yield {
                     call.progress.deadline = Some(self.now.saturating_add(LONGEST_REST.min(polls * 1000)));
-                    call.progress.is_cleared = true;
+                    call.progress.has_rested = true;
                     self.parked.push(Parked { call, wait: Wait::Rest });
                     return Ok(false);
                 }

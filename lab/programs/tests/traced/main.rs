@@ -1,0 +1,43 @@
+//! Tests of the traced driver. This executable runs the tests, and is also their launcher and the programs that they trace.
+use synod_programs::traced;
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod cases;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod roles;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod run;
+
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+fn main() {
+    traced::launch_if_asked();
+    assert_eq!(traced::available(), Err("this is not Linux on x86-64".into()));
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn main() {
+    traced::launch_if_asked();
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if let [flag, role] = arguments.as_slice()
+        && flag == "--play"
+    {
+        return roles::play(role);
+    }
+    match traced::available() {
+        Err(reason) if reason.ends_with("is not permitted here") => return println!("no test ran: {reason}"),
+        available => available.unwrap(),
+    }
+    let filter =
+        arguments.iter().find(|argument| !argument.starts_with('-') && argument.parse::<u32>().is_err());
+    for (name, test) in
+        cases::ALL.iter().filter(|(name, _)| filter.is_none_or(|filter| name.contains(filter)))
+    {
+        if arguments.iter().any(|argument| argument == "--list") {
+            println!("{name}: test");
+            continue;
+        }
+        print!("test {name} ... ");
+        test();
+        println!("ok");
+    }
+}
