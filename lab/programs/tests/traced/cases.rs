@@ -29,6 +29,7 @@ pub(crate) const ALL: &[(&str, fn())] = named![
     an_end_is_reported_after_the_last_lines,
     a_missing_program_is_not_started,
     a_program_that_hangs_is_stopped,
+    a_script_that_never_idles_is_stopped,
     real_time_is_refused,
     a_flood_of_stdout_is_stopped,
     a_log_is_appended_to_and_keeps_the_end_of_a_flood,
@@ -156,6 +157,15 @@ fn a_program_that_hangs_is_stopped() {
     assert!(hang("spin").starts_with("was still busy"));
     // On a loaded machine the thread may not have reached its call in time.
     assert!((0..5).any(|_| hang("accept").starts_with("uses a blocking `accept`")));
+}
+
+/// The limit strikes at any moment: in a fork, an exec, a wait or a write.
+fn a_script_that_never_idles_is_stopped() {
+    for millis in 0..20 {
+        let busy = script("while :; do echo $(ls /) >&2; done");
+        let lines = to_the_end(&Launch { step_timeout: Duration::from_millis(millis), ..busy });
+        assert!(lines[0].starts_with("was still busy"), "{lines:?}");
+    }
 }
 
 fn real_time_is_refused() {

@@ -38,10 +38,16 @@ const ROOM_IN_PIPE: u64 = 4096;
 const ROOM_IN_SOCKET: u64 = 65536;
 
 impl Traced {
+    /// Returns the path of the call's file descriptor in a folder of `/proc`.
+    pub(super) fn path_in_proc(&self, call: &Call, folder: &str) -> String {
+        // The kernel has the paths of the process in its cache, but they lead nowhere once the first thread has ended.
+        let owner = if self.threads.contains_key(&call.process) { call.process } else { call.thread };
+        format!("/proc/{owner}/{folder}/{}", call.arguments[0] as i32)
+    }
+
     fn kind(&self, call: &Call) -> Kind {
         const RANDOM_DEVICES: [u64; 2] = [libc::makedev(1, 8), libc::makedev(1, 9)];
-        let path = format!("/proc/{}/fd/{}", call.thread, call.arguments[0] as i32);
-        let Ok(file) = fs::metadata(path) else { return Kind::NeverBlocks };
+        let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else { return Kind::NeverBlocks };
         match file.file_type() {
             kind if kind.is_fifo() => self.streams.identify(&file).map_or(Kind::Pipe, Kind::Standard),
             kind if kind.is_socket() => Kind::Socket,
@@ -56,7 +62,7 @@ impl Traced {
         match kind {
             Kind::Standard(Stream::Input) if self.streams.has_input() => Ok(Next::Pass),
             Kind::Standard(Stream::Input) => {
-                Ok(if blocks(call)? { Next::Park(Wait::Input) } else { Next::Poll })
+                Ok(if self.blocks(call)? { Next::Park(Wait::Input) } else { Next::Poll })
             }
             Kind::Random => {
                 let mut total = 0;
@@ -66,7 +72,7 @@ impl Traced {
                 Ok(Next::Answer(total as i64))
             }
             Kind::Pipe | Kind::Socket | Kind::Event => {
-                let blocks = blocks(call)?;
+                let blocks = self.blocks(call)?;
                 if blocks && !call.progress.is_ready {
                     return self.await_ready(call, libc::POLLIN);
                 }
@@ -84,8 +90,8 @@ impl Traced {
         match self.kind(call) {
             Kind::Standard(Stream::Input) | Kind::Random | Kind::NeverBlocks => Ok(Next::Pass),
             Kind::Standard(stream) => self.print(call, stream),
-            Kind::Pipe if blocks(call)? => self.write_in_pieces(call, ROOM_IN_PIPE),
-            Kind::Socket if blocks(call)? => self.write_in_pieces(call, ROOM_IN_SOCKET),
+            Kind::Pipe if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_PIPE),
+            Kind::Socket if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_SOCKET),
             Kind::Pipe | Kind::Socket | Kind::Event => {
                 self.files_change();
                 Ok(Next::Pass)
@@ -136,7 +142,7 @@ impl Traced {
     }
 
     fn await_ready(&mut self, call: &mut Call, events: i16) -> Tracing<Next> {
-        let pollfd = u64::from(call.arguments[0] as u32) | (events as u64) << 32;
+        let pollfd = u64::from(call.arguments[0] as u32) | ((events as u64) << 32);
         let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
         let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
         call.progress.is_ready = ready > 0;
@@ -163,22 +169,21 @@ impl Traced {
         call.progress.deadline = self.deadline(Some(1_000_000), false);
         Ok(Next::Park(Wait::Files))
     }
-}
 
-/// Says whether the call waits if its file is not ready.
-fn blocks(call: &Call) -> Tracing<bool> {
-    let flags_of_call = match call.number {
-        libc::SYS_recvfrom | libc::SYS_sendto => call.arguments[3],
-        libc::SYS_recvmsg | libc::SYS_sendmsg => call.arguments[2],
-        _ => 0,
-    };
-    let mut start = [0; 64];
-    let info = fs::File::open(format!("/proc/{}/fdinfo/{}", call.thread, call.arguments[0] as i32));
-    let length = info.and_then(|mut info| info.read(&mut start))?;
-    let text = String::from_utf8_lossy(&start[..length]);
-    let octal = text.lines().find_map(|line| line.strip_prefix("flags:\t"));
-    let flags_of_file = octal.and_then(|octal| i32::from_str_radix(octal, 8).ok()).unwrap_or(0);
-    Ok(flags_of_call as i32 & libc::MSG_DONTWAIT == 0 && flags_of_file & libc::O_NONBLOCK == 0)
+    /// Says whether the call waits if its file is not ready.
+    fn blocks(&self, call: &Call) -> Tracing<bool> {
+        let flags_of_call = match call.number {
+            libc::SYS_recvfrom | libc::SYS_sendto => call.arguments[3],
+            libc::SYS_recvmsg | libc::SYS_sendmsg => call.arguments[2],
+            _ => 0,
+        };
+        let mut start = [0; 64];
+        let length = fs::File::open(self.path_in_proc(call, "fdinfo"))?.read(&mut start)?;
+        let text = String::from_utf8_lossy(&start[..length]);
+        let octal = text.lines().find_map(|line| line.strip_prefix("flags:\t"));
+        let flags_of_file = octal.and_then(|octal| i32::from_str_radix(octal, 8).ok()).unwrap_or(0);
+        Ok(flags_of_call as i32 & libc::MSG_DONTWAIT == 0 && flags_of_file & libc::O_NONBLOCK == 0)
+    }
 }
 
 /// Lists the addresses and lengths of the call's buffers.

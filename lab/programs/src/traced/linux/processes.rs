@@ -1,7 +1,7 @@
 //! Follows the threads and processes of a program from their creation to their end.
 //!
 //! The kernel ends threads in an order of its own. The driver therefore waits until a death is complete before it runs another thread.
-use std::{path::Path, rc::Rc};
+use std::rc::Rc;
 
 use nix::{
     errno::Errno,
@@ -117,12 +117,18 @@ impl Traced {
         self.newborn.retain(|&other| other != child);
         let call = self.call(parent)?;
         self.read_clock(&call.memory);
-        if Path::new(&format!("/proc/{}/task/{child}", call.process)).exists() {
+        let flags = match call.number {
+            libc::SYS_clone => call.arguments[0],
+            libc::SYS_clone3 => call.memory.u64(call.arguments[0], 0)?,
+            _ => 0,
+        };
+        if flags & libc::CLONE_THREAD as u64 != 0 {
             self.add_thread(child, call.process);
         } else {
             self.add_process(child, Memory::open(child, call.memory.stack_end)?);
             self.add_thread(child, child);
         }
+        self.thread(child)?.core = self.thread(parent)?.core;
         if event == libc::PTRACE_EVENT_VFORK {
             self.parked.push(Parked { call, wait: Wait::Vfork(child) });
         }

@@ -68,8 +68,8 @@ impl Traced {
     }
 
     pub(super) fn set_or_get_timer(&mut self, call: &mut Call) -> Tracing<Next> {
-        let ([file, flags, new, old, ..], memory) = (call.arguments, &call.memory);
-        let Ok(file) = fs::metadata(format!("/proc/{}/fd/{}", call.thread, file as i32)) else {
+        let ([_, flags, new, old, ..], memory) = (call.arguments, &call.memory);
+        let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else {
             return Ok(Next::Pass);
         };
         let index =
