@@ -94,3 +94,26 @@ impl Sources {
         if count == 1 { Ok(()) } else { Err(format!("its `replace` occurs {count} times in the solution")) }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(paths: &[&str]) -> std::result::Result<(Language, Vec<String>), String> {
+        let folder = tempfile::tempdir().unwrap();
+        Sources(paths.iter().map(|path| (path.to_string(), Vec::new())).collect())
+            .write(folder.path())
+            .unwrap();
+        Sources::of_submission(folder.path()).map(|(language, it)| (language, it.0.into_keys().collect()))
+    }
+
+    #[test]
+    fn the_topmost_node_is_taken_without_what_lies_around_it() {
+        let nested =
+            ["notes.pdf", "a/main.go", "a/raft/log.go", "a/old/node.py", "a/target/big", "a/.git/HEAD"];
+        let files = ["main.go", "old/node.py", "raft/log.go"].map(String::from).to_vec();
+        assert_eq!(found(&nested), Ok((Language::Go, files)));
+        assert!(found(&["synod_node/node.py", "mynode.py"]).unwrap_err().starts_with("there is no node.py"));
+        assert!(found(&["node.py", "src/main.rs"]).unwrap_err().ends_with("keep one"));
+    }
+}

@@ -9,6 +9,7 @@ use std::{
 use synod_tests_child::Program;
 
 mod labs;
+mod open_labs;
 mod verbs;
 mod formats;
 mod hand_ins;

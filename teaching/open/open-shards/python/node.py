@@ -22,6 +22,7 @@ class Shards(Store):
         self.tables = [Table({}, {}) for _ in range(SHARDS)]
         # The leader sends these until their groups confirm them.
         self.installs: dict[tuple[int, int], Command] = {}
+        self.passed_on: dict[str, tuple[int, int]] = {}
         super().on_init(records)
 
     on_move = Store.on_request
@@ -47,9 +48,8 @@ class Shards(Store):
         elif command["type"] == "installed":
             self.installs.pop((shard, command["epoch"]), None)
         elif self.owners[shard] != self.group:
-            hops = command.get("hops", 0) + 1
-            if speaks and hops < MOST_HOPS:
-                self.submit_to(self.owners[shard], {**command, "hops": hops})
+            if speaks:
+                self.pass_on(self.owners[shard], {**command, "hops": command.get("hops", 0) + 1})
         elif self.tables[shard].is_new(command):
             if command["type"] == "move" and command["to"] != self.group:
                 self.give_away(shard, command, speaks)
@@ -57,6 +57,13 @@ class Shards(Store):
             reply = {"type": "move_ok"} if command["type"] == "move" else self.tables[shard].execute(command)
             if speaks:
                 self.answer(command, reply)
+
+    def pass_on(self, group: int, command: Command) -> None:
+        # Each copy of a request would multiply again on its next hop, so only the first one travels on.
+        progress = command["msg_id"], command["hops"]
+        if command["hops"] < MOST_HOPS and progress > self.passed_on.get(command["client"], (0, 0)):
+            self.passed_on[command["client"]] = progress
+            self.submit_to(group, command)
 
     def give_away(self, shard: int, move: Command, speaks: bool) -> None:
         table, epoch = self.tables[shard], self.epochs[shard] + 1

@@ -79,7 +79,8 @@ pub fn run(mut handle: impl FnMut(&Io, Input)) {
         if message.src == "synod" {
             handle(&io, Input::Timer(text(&body["name"])));
         } else if message.kind == "init" {
-            (io.id, io.node_ids) = (text(&body["node_id"]), list(&body["node_ids"]).iter().map(text).collect());
+            (io.id, io.node_ids) =
+                (text(&body["node_id"]), list(&body["node_ids"]).iter().map(text).collect());
             handle(&io, Input::Init(list(&line["synod"]["records"])));
             io.reply(&message, json!({}));
         } else {

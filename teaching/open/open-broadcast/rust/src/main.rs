@@ -26,7 +26,8 @@ struct Node {
 
 impl Node {
     fn init(&mut self, io: &Io, records: &[Value]) {
-        self.owed = io.node_ids.iter().filter(|it| **it != io.id).map(|it| (it.clone(), Pending::new())).collect();
+        self.owed =
+            io.node_ids.iter().filter(|it| **it != io.id).map(|it| (it.clone(), Pending::new())).collect();
         // A node that crashed does not know who has its values, so it sends them all again.
         for (value, record) in records.iter().filter_map(|record| Some((record[0].as_u64()?, record))) {
             self.seen.insert(value);
@@ -59,7 +60,11 @@ impl Node {
                 io.reply(message, json!({"values": message.body["values"]}));
             }
             kind => {
-                let pending = if kind == "relay_ok" { Some(&mut self.for_hub) } else { self.owed.get_mut(&message.src) };
+                let pending = if kind == "relay_ok" {
+                    Some(&mut self.for_hub)
+                } else {
+                    self.owed.get_mut(&message.src)
+                };
                 let pending = pending.expect("only peers acknowledge");
                 for value in values {
                     pending.remove(&value);
@@ -97,7 +102,8 @@ impl Node {
 }
 
 fn send_due(io: &Io, peer: &str, kind: &str, pending: &mut Pending, ticks: u64) {
-    let values: Vec<u64> = pending.iter().filter(|(_, due)| **due <= ticks).map(|(value, _)| *value).collect();
+    let values: Vec<u64> =
+        pending.iter().filter(|(_, due)| **due <= ticks).map(|(value, _)| *value).collect();
     if !values.is_empty() {
         io.send(peer, json!({"type": kind, "values": values}));
         pending.extend(values.iter().map(|value| (*value, ticks + RETRY_TICKS)));
