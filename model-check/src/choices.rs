@@ -32,11 +32,16 @@ pub(crate) enum Choosing {
 pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<Vec<u32>>> {
     let (mut whole, mut begun) = (Vec::new(), vec![Vec::new()]);
     while let Some(values) = begun.pop() {
-        match step(&values).get(values.len()) {
-            None => whole.push(values),
-            Some(next) if whole.len() + begun.len() + next.among as usize > MOST => return None,
-            Some(next) => begun.extend((0..next.among).rev().map(|value| [&values[..], &[value]].concat())),
+        let Some(&Choice { among, .. }) = step(&values).get(values.len()) else {
+            whole.push(values);
+            continue;
+        };
+        // Of a random time, the shortest and the longest are tried. They lie on both sides of any limit that a node compares it with.
+        let (count, stride) = if among == Choice::QUANTILES { (2, among - 1) } else { (among, 1) };
+        if whole.len() + begun.len() + count as usize > MOST {
+            return None;
         }
+        begun.extend((0..count).rev().map(|nth| [&values[..], &[nth * stride]].concat()));
     }
     Some(whole)
 }
@@ -134,6 +139,12 @@ mod tests {
             _ => 0,
         });
         assert_eq!(found, Some(vec![vec![0], vec![1, 0], vec![1, 1], vec![1, 2]]));
+    }
+
+    #[test]
+    fn a_random_time_is_the_shortest_or_the_longest() {
+        let found = all(|values| if values.is_empty() { Choice::QUANTILES } else { 0 });
+        assert_eq!(found, Some(vec![vec![0], vec![Choice::QUANTILES - 1]]));
     }
 
     #[test]

@@ -15,9 +15,20 @@ pub struct Choice {
     pub among: u32,
 }
 
-/// `2 of 0..5`.
+impl Choice {
+    /// A choice among exactly so many numbers is a random time, such as [`Effects::exponential`](crate::Effects::exponential). A
+    /// greater value is a longer time, and the model checker tries only the least and the greatest. The number is not round, so that
+    /// no other choice has it by accident.
+    pub const QUANTILES: u32 = 1_073_741_971;
+}
+
+/// `2 of 0..5`, or `a time at the quantile 0.731`.
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.among == Choice::QUANTILES {
+            let thousandths = u64::from(self.value) * 1_000 / u64::from(self.among);
+            return write!(f, "a time at the quantile 0.{thousandths:03}");
+        }
         write!(f, "{} of 0..{}", self.value, self.among)
     }
 }

@@ -109,6 +109,8 @@ pub mod liars;
 mod effects;
 pub use effects::{Effect, Effects, Input};
 
+pub mod distribution;
+
 mod state_machine;
 pub use state_machine::StateMachine;
 mod replicated;

@@ -3,6 +3,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use synod_protocol::NodeId;
+use synod_protocol::distribution::{exponential, logarithm};
 
 use crate::config::{Config, Delay};
 use crate::draw::{Chance, Key, Site, Span, nanos};
@@ -165,27 +166,6 @@ impl Delay {
             Delay::Exponential { least, mean, .. } => *least..*least + *mean,
         }
     }
-}
-
-/// Exponentially distributed, with mean 1: `-ln u` for u in 0..1, by plain arithmetic alone, so that all
-/// machines agree on each bit (the logarithms of their libraries do not).
-fn exponential(bits: u64) -> f64 {
-    // u = m · 2^-e with m in 1..2.
-    let bits = bits | 1;
-    let e = bits.leading_zeros() + 1;
-    let m = (bits << (e - 1)) as f64 / (1u64 << 63) as f64;
-    f64::from(e) * std::f64::consts::LN_2 - logarithm(m)
-}
-
-/// The logarithm of a number from 1 to 2: ln m = 2 artanh((m - 1) / (m + 1)), whose series ends quickly.
-const fn logarithm(m: f64) -> f64 {
-    let z = (m - 1.0) / (m + 1.0);
-    let (mut series, mut n) = (0.0, 12);
-    while n > 0 {
-        n -= 1;
-        series = series * z * z + 1.0 / (2 * n + 1) as f64;
-    }
-    2.0 * z * series
 }
 
 /// `exponential(bits) * mean` in whole nanoseconds, mostly by a quicker approximation. Where its error could change the
