@@ -17,6 +17,7 @@ use crate::draw::{Draws, Site};
 use crate::keyed::Call;
 use crate::network::{End, Lane};
 use crate::phase::Phase;
+use crate::rate::Arrivals;
 use crate::simulation::{Event, Simulation, Workload};
 
 #[derive(Clone)]
@@ -27,6 +28,8 @@ pub(crate) struct Clients {
     /// How many calls were begun and how many ended in the safety phase.
     begun: u64,
     ended: u64,
+    /// Present if the safety phase has an open loop.
+    arrivals: Option<Arrivals>,
 }
 
 #[derive(Clone)]
@@ -66,7 +69,20 @@ impl Clients {
             slot_of: ids.map(|id| id - 1).collect(),
             begun: 0,
             ended: 0,
+            arrivals: Arrivals::new(config),
         }
+    }
+
+    /// Returns the slot of the client that makes an arriving call, and the time of the next arrival.
+    fn arrive(&mut self, config: &Config, now: Time) -> Option<(u32, Time)> {
+        let arrivals = self.arrivals.as_mut()?;
+        let slot = arrivals.idle.pop().unwrap_or_else(|| {
+            let slot = self.slots.len() as u32;
+            self.slot_of.push(slot);
+            self.slots.push(Client::new(config, ClientId(self.slot_of.len() as u32)));
+            slot
+        });
+        Some((slot, arrivals.next(now)))
     }
 
     /// Finds a client. `None`: it gave up a call, and another client has taken its slot.
@@ -105,6 +121,21 @@ impl Client {
 impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     pub(crate) fn start_clients(&mut self) {
         (0..self.config.clients).for_each(|slot| self.think(slot));
+        if let Some(arrivals) = &mut self.clients.arrivals {
+            arrivals.idle.reverse();
+            self.queue.push(arrivals.next(self.now), Event::Offer);
+        }
+    }
+
+    /// Makes the next call of an open loop, which ends with the safety phase.
+    #[inline(never)]
+    pub(crate) fn offer(&mut self) {
+        if self.phase == Phase::Safety
+            && let Some((slot, next)) = self.clients.arrive(&self.config, self.now)
+        {
+            self.queue.push(next, Event::Offer);
+            self.call(slot);
+        }
     }
 
     /// Lets the clients call again that had stopped because the safety phase had enough calls.
@@ -124,6 +155,12 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     fn think(&mut self, slot: u32) {
         let client = &mut self.clients.slots[slot as usize];
         client.draws = Draws::new(self.config.seed, Site::Client, client.id.0.into(), client.number + 1);
+        if let Some(arrivals) = &mut self.clients.arrivals
+            && (self.phase == Phase::Safety || slot >= self.config.clients)
+        {
+            // The client waits for an arrival. After the safety phase, only the configured number of clients go on.
+            return arrivals.idle.push(slot);
+        }
         let thinks = client.draws.within(&self.config.client.think);
         match self.script {
             Some(_) => self.think_by_script(slot, thinks),
@@ -170,7 +207,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Makes a new call, unless the safety phase has enough, or the healed nodes have served.
     fn call(&mut self, slot: u32) {
-        if self.phase == Phase::Safety {
+        if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
             if self.clients.begun >= self.config.operations {
                 return;
             }
@@ -351,7 +388,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Counts a call that has ended. The last one of the safety phase ends that phase.
     fn ended(&mut self) {
-        if self.phase == Phase::Safety {
+        if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
             self.clients.ended += 1;
             if self.clients.ended >= self.config.operations {
                 self.end_safety();

@@ -48,7 +48,7 @@ pub struct Config {
     /// Rules for strikes beside those of the nemesis.
     pub scenario: Option<Scenario>,
     /// Describes what clients ask. The simulator does not read it, but keeps it for the caller, who makes the
-    /// [`Workload`](crate::Workload).
+    /// [`Workload`](crate::Workload) from [`Config::workload`]. The one exception is the knob `client.rate`, which is kept here.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub load: BTreeMap<String, String>,
     /// If present, every draw has its nominal value except these ([`keyed`](crate::keyed)).

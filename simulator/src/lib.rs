@@ -112,6 +112,7 @@ mod alarm;
 mod assertion;
 pub use assertion::{panic_place, panic_step};
 mod client;
+mod rate;
 mod server;
 mod timers;
 
@@ -142,6 +143,8 @@ mod swarm;
 
 mod sometimes;
 pub use sometimes::{Counting, Partitions, Sometimes, Tally};
+mod outages;
+pub use outages::Outages;
 mod outcome;
 pub use outcome::{Counts, Liveness, Outcome};
 pub use synod_protocol::ClientCall;

@@ -138,6 +138,8 @@ pub(crate) enum Event<N: Node> {
     CheckSettled,
     /// A node tries to connect to this peer again.
     Connect(NodeId, NodeId),
+    /// The next call of an open loop is due.
+    Offer,
 }
 
 /// The property that a run violates in which a node keeps time from passing, by timers of no length that it sets for ever.
@@ -337,7 +339,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let Some(event) = &event else { return false };
         self.standstill = if at == self.now { self.standstill + 1 } else { 0 };
         self.now = at;
-        if self.standstill > MOST_AT_ONCE {
+        if self.standstill > MOST_AT_ONCE && self.standstill - MOST_AT_ONCE > self.stalls.released {
             let last = event.in_words();
             let story =
                 format!("{MOST_AT_ONCE} events in a row happened at {at}, and this one comes next: {last}");
@@ -373,6 +375,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             Event::LivenessEnds => self.end_liveness(),
             Event::CheckSettled => self.check_settled(),
             Event::Connect(id, peer) => self.connect(id, peer),
+            Event::Offer => self.offer(),
         }
     }
 

@@ -36,6 +36,8 @@ pub(crate) struct Stalls {
     now: usize,
     /// How many slow phases have begun in this run.
     slow_phases: u64,
+    /// How many events have waited for a node and then happened at once. A long backlog does not mean that time stands still.
+    pub(crate) released: u64,
 }
 
 impl Stalls {
@@ -83,6 +85,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     pub(crate) fn resume(&mut self, id: NodeId) {
         let Some(stall) = self.servers[place(id)].stall.take() else { return };
         self.stalls.now -= 1;
+        self.stalls.released += stall.inbox.len() as u64;
         for event in stall.inbox {
             self.requeue(event);
         }

@@ -19,7 +19,8 @@ pub(crate) struct Clients<N: Node> {
 const STEPS: u64 = 20_000;
 
 /// A call that was given up may take effect after any later answer, so that each of them makes all later answers harder to judge. After so
-/// many the rest is left to the check at the end, which sees the whole history and needs a moment for it.
+/// many the rest is left to the check at the end, which sees the whole history and needs a moment for it. The same holds once so many
+/// calls are open at a time, as under open-loop load.
 const MOST_GIVEN_UP: u32 = 500;
 
 impl<N: Node> Clients<N> {
@@ -98,7 +99,7 @@ fn refused(error: synod_linearizability::HistoryError) -> Violation {
 
 impl<N: Node> Observer<N> for Clients<N> {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
-        if self.given_up >= MOST_GIVEN_UP {
+        if self.given_up >= MOST_GIVEN_UP || self.open.len() >= MOST_GIVEN_UP as usize {
             return Ok(());
         }
         match &step.what {

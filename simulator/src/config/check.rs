@@ -40,6 +40,7 @@ impl Config {
         if let Some((knob, _)) = self.longest().into_iter().find(|(_, longest)| *longest > A_YEAR) {
             return Err(ConfigError::TooLong { knob });
         }
+        self.check_rate()?;
         for (knob, value) in [
             ("network.loss", self.network.loss),
             ("network.duplication", self.network.duplication),

@@ -1,6 +1,7 @@
 //! A configuration as a person reads it.
 use std::fmt;
 
+use crate::rate::RATE;
 use crate::scenario::{Moment, Rule, Scenario};
 
 use super::{Config, Delay, Priorities, Strikes};
@@ -34,6 +35,9 @@ impl fmt::Display for Config {
         writeln!(f, "safety = {safety:?}")?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
+        if let Some(rate) = load.get(RATE) {
+            writeln!(f, "{RATE} = {rate}")?;
+        }
         writeln!(f, "client.think = {:?}", client.think)?;
         writeln!(f, "client.try_for = {:?}", client.try_for)?;
         writeln!(f, "client.back_off = {:?}", client.back_off)?;
@@ -110,7 +114,7 @@ impl fmt::Display for Config {
                 }
             }
         }
-        for (name, value) in load {
+        for (name, value) in self.workload() {
             writeln!(f, "load.{name} = {value}")?;
         }
         if let Some(deviations) = deviations {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::{Config, Delay, Priorities, Strikes};
 use crate::Fault;
+use crate::rate::{self, RATE, Rate};
 use crate::suggestion::suggestion;
 
 /// The name of a knob and its new value: `network.loss` and `0.1`.
@@ -38,16 +39,18 @@ enum Slot<'a> {
     Strikes(Fault, &'a mut BTreeMap<Fault, Strikes>),
     /// Any text. Who makes the workload checks it.
     Load(&'a mut String),
+    Rate(&'a mut BTreeMap<String, String>),
 }
 
 /// The knobs except those of [`Fault::striking`].
-const NAMES: [&str; 30] = [
+const NAMES: [&str; 31] = [
     "nodes",
     "clients",
     "operations",
     "safety",
     "liveness.operations",
     "liveness.within",
+    RATE,
     "client.think",
     "client.try_for",
     "client.back_off",
@@ -115,6 +118,7 @@ impl Config {
             "safety" => Slot::Time(&mut self.safety),
             "liveness.operations" => Slot::Count(&mut liveness.operations),
             "liveness.within" => Slot::Time(&mut liveness.within),
+            RATE => Slot::Rate(load),
             "client.think" => Slot::Span(&mut client.think),
             "client.try_for" => Slot::Time(&mut client.try_for),
             "client.back_off" => Slot::Span(&mut client.back_off),
@@ -169,6 +173,7 @@ impl Slot<'_> {
             Slot::Priorities(_) => "none, or \"3 changes in 1000 every 50us..500us\"",
             Slot::Names(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
+            Slot::Rate(_) => rate::DUE,
             Slot::Strikes(..) => "none, or \"every 2s..10s for 500ms..3s\"",
         }
     }
@@ -191,6 +196,10 @@ impl Slot<'_> {
             }
             Slot::Names(slot) => *slot = Some(super::lying::node_numbers(text)?),
             Slot::Load(slot) => text.clone_into(slot),
+            Slot::Rate(load) if text == "none" => drop(load.remove(RATE)),
+            Slot::Rate(load) => {
+                drop(load.insert(RATE.to_owned(), Rate::parse(text).map(|_| text.to_owned())?))
+            }
             Slot::Strikes(fault, strikes) => {
                 if text == "none" {
                     strikes.remove(&fault);

@@ -435,7 +435,8 @@ fn knobs_are_set_by_name() {
     config.set_knob("network.bandwidth", "unlimited").expect("none");
     // Each printed line begins with the name that sets the knob.
     let printed = Config::new(1).with_faults(&Fault::EVERY).with_faults(&[Fault::Disconnect]).to_string();
-    for name in Config::knobs().iter().filter(|name| !name.ends_with("priorities")) {
+    for name in Config::knobs().iter().filter(|name| !name.ends_with("priorities") && *name != "client.rate")
+    {
         assert!(
             printed.lines().any(|line| line.starts_with(&format!("{name} = "))),
             "{name} is not in\n{printed}"

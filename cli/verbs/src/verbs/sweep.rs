@@ -183,7 +183,7 @@ fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
     let subject = &entry.subject;
     let first = draw(subject, options.seeds.from, &options.faults, &options.overrides);
     has_enough_nodes(entry, &first)?;
-    (subject.check_load)(&first.load).map_err(Failure::usage)?;
+    (subject.check_load)(&first.workload()).map_err(Failure::usage)?;
     options.overrides.node(subject, &first).map_err(Failure::usage)?;
     // The default faults contain some that can strike only larger clusters, and need no warning.
     if options.faults != subject.faults {

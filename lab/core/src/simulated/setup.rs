@@ -44,7 +44,7 @@ pub fn simulation<'a, A: Simulated>(
 
 /// What clients ask in such a run.
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
-    A::load(&config.load).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats())
+    A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats())
 }
 
 /// Sets a simulation up with clients that ask what `load` says, and not what the configuration says.

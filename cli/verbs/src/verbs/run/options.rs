@@ -103,7 +103,7 @@ impl Options {
             let faults = self.faults.as_deref().unwrap_or(subject.faults);
             let config = draw(subject, self.seed, faults, &Overrides { scenario: None, set: of_simulator });
             has_enough_nodes(self.entry, &config)?;
-            (subject.check_load)(&config.load).map_err(Failure::usage)?;
+            (subject.check_load)(&config.workload()).map_err(Failure::usage)?;
             let node = (subject.drawn_node)(&config);
             let node = node_knobs::turned_from(subject, node, config.nodes, &self.set);
             return Ok((config, node.map_err(|why| Failure::usage(anyhow::anyhow!(why)))?));

@@ -1,0 +1,125 @@
+//! Open-loop load: calls arrive as a Poisson process, whatever became of earlier calls.
+//!
+//! A client still has one call open at a time. Each arrival takes an idle client, or a new one if all are waiting. So sessions and
+//! history checkers see ordinary clients, and about as many as there are calls under way.
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use synod_protocol::{Time, distribution::exponential};
+
+use crate::config::{Config, ConfigError, KnobError, duration};
+use crate::draw::{Draws, Site, nanos};
+
+/// The name of the knob. Users build a [`Config`] field by field, so the value is kept under this name in [`Config::load`].
+pub(crate) const RATE: &str = "client.rate";
+
+/// Says how a rate is written.
+pub(crate) const DUE: &str =
+    "calls a second from 1 to 100000, or \"40 then 80 at 10s then 40 at 15s\" with ascending times, or none";
+
+const MOST_PER_SECOND: u32 = 100_000;
+
+/// The most calls that a run may expect. A run keeps all its calls for the check of its history.
+const MOST_CALLS: u32 = 1_000_000;
+
+/// The calls a second from each time on. The times ascend, and the first is zero.
+#[derive(Clone, Debug)]
+pub(crate) struct Rate(Vec<(Time, u32)>);
+
+impl Rate {
+    /// Reads `300`, or `40 then 80 at 10s then 40 at 15s`.
+    pub(crate) fn parse(text: &str) -> Option<Rate> {
+        let mut stages: Vec<(Time, u32)> = Vec::new();
+        for stage in text.split(" then ") {
+            let (rate, from) = match stages.last() {
+                None => (stage, Time::ZERO),
+                Some((before, _)) => {
+                    let (rate, from) = stage.split_once(" at ")?;
+                    (rate, Some(Time::ZERO.after(duration(from)?)).filter(|from| from > before)?)
+                }
+            };
+            let rate = rate.trim().replace('_', "").parse().ok()?;
+            stages.push((from, Some(rate).filter(|rate| (1..=MOST_PER_SECOND).contains(rate))?));
+        }
+        Some(Rate(stages))
+    }
+
+    /// The stages with their beginnings, their ends and their calls a nanosecond.
+    fn stages(&self) -> impl Iterator<Item = (u64, u64, f64)> {
+        self.0.iter().enumerate().map(|(place, (from, rate))| {
+            let until = self.0.get(place + 1).map_or(u64::MAX, |(next, _)| next.0);
+            (from.0, until, f64::from(*rate) / 1e9)
+        })
+    }
+
+    /// How many calls are expected in a run of this length.
+    fn calls_within(&self, time: Duration) -> f64 {
+        self.stages()
+            .map(|(from, until, rate)| until.min(nanos(time)).saturating_sub(from) as f64 * rate)
+            .sum()
+    }
+
+    /// The time by which so many more calls are expected.
+    fn after(&self, now: Time, mut calls: f64) -> Time {
+        for (from, until, rate) in self.stages().filter(|(_, until, _)| *until > now.0) {
+            let from = from.max(now.0);
+            let in_stage = (until - from) as f64 * rate;
+            if calls < in_stage {
+                return Time(from + (calls / rate) as u64);
+            }
+            calls -= in_stage;
+        }
+        Time(u64::MAX)
+    }
+}
+
+/// The arrivals of a run with open-loop load.
+#[derive(Clone, Debug)]
+pub(crate) struct Arrivals {
+    rate: Rate,
+    draws: Draws,
+    /// The slots of the clients without a call. The one that returned last calls next, which keeps sessions few.
+    pub(crate) idle: Vec<u32>,
+}
+
+impl Arrivals {
+    /// `None`: the load is a closed loop.
+    pub(crate) fn new(config: &Config) -> Option<Arrivals> {
+        let rate = Rate::parse(config.load.get(RATE)?)?;
+        // There is no client 0, so these draws are nobody else's.
+        Some(Arrivals { rate, draws: Draws::new(config.seed, Site::Client, 0, 0), idle: Vec::new() })
+    }
+
+    /// Draws the time of the next call.
+    pub(crate) fn next(&mut self, now: Time) -> Time {
+        self.rate.after(now, exponential(self.draws.bits()))
+    }
+}
+
+impl Config {
+    /// Says whether calls arrive at the rate of the knob `client.rate`, whatever became of earlier calls. The safety phase then lasts
+    /// for its whole time, and `clients`, `operations` and `client.think` apply only after it.
+    pub fn is_open_loop(&self) -> bool {
+        self.load.contains_key(RATE)
+    }
+
+    /// Returns the words of [`load`](Config::load) that describe what clients ask: all but the rate of an open loop.
+    pub fn workload(&self) -> BTreeMap<String, String> {
+        let mut words = self.load.clone();
+        words.remove(RATE);
+        words
+    }
+
+    pub(crate) fn check_rate(&self) -> Result<(), ConfigError> {
+        let Some(text) = self.load.get(RATE) else { return Ok(()) };
+        let unreadable = || KnobError::Value { name: RATE.to_owned(), value: text.clone(), due: DUE };
+        match (Rate::parse(text).ok_or_else(unreadable)?.calls_within(self.safety) + 0.5) as u32 {
+            0..=MOST_CALLS => Ok(()),
+            value => Err(ConfigError::TooMany {
+                knob: "the number of calls, client.rate times the length of the run (safety),",
+                value,
+                most: MOST_CALLS,
+            }),
+        }
+    }
+}
