@@ -5,7 +5,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 /// The modules, each after those that it imports from. They become one script, because a page that was opened from a disk may not load
 /// modules beside it.
-const MODULES: [&str; 11] = [
+const MODULES: [&str; 12] = [
     include_str!("page/data.js"),
     include_str!("page/words.js"),
     include_str!("page/scale.js"),
@@ -13,6 +13,7 @@ const MODULES: [&str; 11] = [
     include_str!("page/snapshots.js"),
     include_str!("page/picture.js"),
     include_str!("page/overview.js"),
+    include_str!("page/chart.js"),
     include_str!("page/panel.js"),
     include_str!("page/rows.js"),
     include_str!("page/lecture.js"),
@@ -22,9 +23,22 @@ const MODULES: [&str; 11] = [
 /// The element that has the text from which the run can be made again, as a string of JSON.
 pub(crate) const ORIGIN: &str = "<script type=\"text/plain\" id=\"origin\">";
 
+/// A chart over time, as SVG.
+#[derive(Clone, Debug)]
+pub(crate) struct Chart {
+    pub svg: String,
+    /// The page shows the chart above the picture.
+    pub leads: bool,
+}
+
 /// # Errors
 /// Those of `out`.
-pub(crate) fn write(out: &mut impl Write, data: &[u8], origin: Option<&str>) -> io::Result<()> {
+pub(crate) fn write(
+    out: &mut impl Write,
+    data: &[u8],
+    origin: Option<&str>,
+    chart: Option<&Chart>,
+) -> io::Result<()> {
     let [before, after] = [include_str!("page/page.html"), "</script>\n</body>\n</html>\n"];
     let (head, body) = before.split_once("{{style}}").expect("the page has a place for its style");
     out.write_all(head.as_bytes())?;
@@ -33,6 +47,9 @@ pub(crate) fn write(out: &mut impl Write, data: &[u8], origin: Option<&str>) -> 
     if let Some(origin) = origin {
         // With its `<` escaped, the text cannot end the element.
         writeln!(out, "{ORIGIN}{}</script>", serde_json::to_string(origin)?.replace('<', "\\u003c"))?;
+    }
+    if let Some(Chart { svg, leads }) = chart {
+        writeln!(out, "<template id=\"chart\" data-leads=\"{leads}\">{svg}</template>")?;
     }
     // Base64 has no `<`, so the run's values cannot end the element.
     out.write_all(b"<script type=\"text/plain\" id=\"data\">")?;
@@ -61,7 +78,7 @@ mod tests {
     #[test]
     fn the_data_is_standard_base64_with_padding() {
         let mut page = Vec::new();
-        write(&mut page, &[0xfb, 0xff, 0xfe, b'f'], None).expect("a vector takes all bytes");
+        write(&mut page, &[0xfb, 0xff, 0xfe, b'f'], None, None).expect("a vector takes all bytes");
         assert!(String::from_utf8_lossy(&page).contains("id=\"data\">+//+Zg==</script>"));
     }
 

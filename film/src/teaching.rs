@@ -9,6 +9,7 @@ pub(crate) struct Teaching {
     pub is_lecture: bool,
     pub cuts: Vec<Cut>,
     pub origin: Option<String>,
+    pub chart: Option<page::Chart>,
 }
 
 /// Nodes that somebody cut off, between two places in the recording.
@@ -48,6 +49,15 @@ impl Film {
     #[must_use]
     pub fn with_origin(mut self, origin: String) -> Film {
         self.teaching.origin = Some(origin);
+        self
+    }
+
+    /// Adds a chart over the time of the whole run: above the picture if it `leads`, and otherwise folded away below it. The page takes
+    /// the SVG as it is, so escape any text in it. Its `<rect class="plot" data-seconds="60">` says where the time from 0 to 60 s is
+    /// drawn; the page marks the chosen step there.
+    #[must_use]
+    pub fn with_chart(mut self, svg: String, leads: bool) -> Film {
+        self.teaching.chart = Some(page::Chart { svg, leads });
         self
     }
 

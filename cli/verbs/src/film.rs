@@ -125,8 +125,12 @@ pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
     fs::write(picture, text).map_err(|error| unwritable("--svg", picture, &error))
 }
 
-/// The verdict goes into the film.
-fn judged(film: Film, run: &Run) -> Film {
+/// Adds what only the whole run tells: its counts for each second, and its verdict.
+fn judged(mut film: Film, run: &Run) -> Film {
+    let series = run.story.series();
+    if series.has_chart() {
+        film = film.with_chart(series.svg("counts for each second"), series.is_of_load());
+    }
     if let Some(violation) = &run.violation {
         return film.violated(violation.clone());
     }

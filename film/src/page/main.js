@@ -1,4 +1,5 @@
 // What is chosen, and how one gets from step to step: by buttons, keys, the mouse, a search, or a link.
+import { offerChart } from './chart.js';
 import { DELIVERY, KIND, concerns, lowerBound, understand, unpack } from './data.js';
 import { nextCaption, offerStage, showCaption, stageAround } from './lecture.js';
 import { theme } from './marks.js';
@@ -18,6 +19,7 @@ const scale = new Scale(film);
 const picture = new Picture(film, scale, $('picture'));
 const holdings = new Rows(film, $('rows'));
 const chosen = { step: Math.min(film.opens, steps.count - 1), packet: -1 };
+const markChart = offerChart($('over-time'), goToTime);
 const filters = [];
 let colors = theme(), playing = null, addressing = null, isDue = false;
 // Whether the focus came by a click. Then the control has done its work, and the keys are the film's again.
@@ -46,6 +48,7 @@ function show() {
   showTranscript($('transcript'), film, chosen.step);
   showLights($('lights'), film, chosen);
   showCaption($('caption'), film, chosen.step);
+  markChart(steps.at[chosen.step]);
   $('command').replaceChildren();
   $('slider').value = (scale.places[chosen.step] - scale.first) / (scale.last - scale.first) * 10000;
   $('slider').setAttribute('aria-valuetext', `step ${steps.number[chosen.step]}: ${headline(film, chosen.step)}`);
@@ -245,7 +248,7 @@ function listen() {
   globalThis.synodFilm = { onKey };
   $('next-caption').onclick = () => toCaption(1);
   $('continue').onclick = () => offerStage($('command'), steps.number[chosen.step]);
-  $('holds').ontoggle = draw;
+  $('holds').ontoggle = $('over-time').ontoggle = draw;
   $('back').onclick = () => move(-1);
   $('on').onclick = () => move(1);
   $('play').onclick = play;

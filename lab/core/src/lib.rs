@@ -26,6 +26,7 @@ pub mod load;
 #[cfg(feature = "proptest")]
 mod strategy;
 pub mod meter;
+pub mod series;
 pub mod promise;
 mod monitor;
 mod confirmed_reads;

@@ -19,6 +19,8 @@ pub use over::Over;
 mod table;
 pub use crate::subject::Sample;
 pub use table::{Row, Table};
+mod timeline;
+pub use timeline::{Timeline, over_time};
 
 /// The most seeds for one value. The latencies of all their calls are kept until the row is done.
 pub const MOST_SEEDS: u64 = 10_000;
@@ -56,10 +58,7 @@ pub fn table(
     progress: &mut dyn FnMut(),
 ) -> Result<Table, String> {
     let (Over { setting, values }, seeds) = (&plan.over, plan.seeds);
-    let count = seeds.count(None);
-    if !(1..=MOST_SEEDS).contains(&count) {
-        return Err(format!("{seeds} has {count} seeds; a measurement takes 1 to {MOST_SEEDS}"));
-    }
+    let count = count_of(plan)?;
     let configured = |value: &str, seed| {
         let (config, node) = configure(value, seed)?;
         config.check().map_err(|error| error.to_string()).map(|()| (config, node))
@@ -74,9 +73,8 @@ pub fn table(
         let (config, node) = configured(value, seed)?;
         (subject.sample)(&config, &node, plan.bytes).map_err(|error| error.to_string())
     };
-    let jobs = plan.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
     let (mut rows, mut sum, mut error) = (Vec::new(), Sum::default(), None);
-    hunt(0..count * values.len() as u64, jobs.max(1), interrupted, &run, &mut |number, sample| {
+    hunt(0..count * values.len() as u64, jobs_of(plan), interrupted, &run, &mut |number, sample| {
         let (value, seed) = run_of(number);
         match sample {
             Ok(sample) => sum.add(seed, sample, plan),
@@ -92,6 +90,17 @@ pub fn table(
         ControlFlow::Continue(())
     });
     error.map_or_else(|| Ok(Table::new(subject.name, plan, rows)), Err)
+}
+
+fn count_of(Plan { seeds, .. }: &Plan) -> Result<u64, String> {
+    match seeds.count(None) {
+        count @ 1..=MOST_SEEDS => Ok(count),
+        count => Err(format!("{seeds} has {count} seeds; a measurement takes 1 to {MOST_SEEDS}")),
+    }
+}
+
+fn jobs_of(plan: &Plan) -> usize {
+    plan.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1)
 }
 
 /// The runs of one value so far.

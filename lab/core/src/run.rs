@@ -13,6 +13,7 @@ use crate::{
     monitor::Clients,
     node_knobs,
     promise::{CHECKER_STEPS, History, Judged, anomalies},
+    series::Counter,
     simulated::{Simulated, simulation, watch},
     subject::{Subject, typed},
     summary::{Story, Storyteller},
@@ -104,7 +105,7 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
     has_enough_nodes(subject, config)?;
-    (subject.check_load)(&config.load).map_err(|error| error.to_string())?;
+    (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
     config.tolerance = (subject.tolerance)(&config.load, config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     let node = node_knobs::turned(subject, config, set)?;
@@ -135,7 +136,7 @@ pub fn run<A: Simulated>(
 ) -> Result<Run, RunError> {
     let observers = RefCell::new((
         (Storyteller::new(A::summary(), everything), Counting::new(A::sometimes())),
-        (watch::<A>(), Clients::of(A::promise())),
+        (Counter::new(config, A::count, A::takes_effect), (watch::<A>(), Clients::of(A::promise()))),
     ));
     let mut simulation = simulation::<A>(config, typed::<A>(node), &observers)?;
     let mut events = 0u64;
@@ -146,8 +147,8 @@ pub fn run<A: Simulated>(
         }
     }
     let outcome = simulation.outcome();
-    let ((storyteller, mut counting), _) = observers.into_inner();
-    let (story, algorithm) = storyteller.finish(outcome.end);
+    let ((storyteller, mut counting), (counter, _)) = observers.into_inner();
+    let (story, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
     let answered = outcome.calls.iter().filter_map(|call| Some(call.returned.as_ref()?.0.0 - call.called.0));
     let waits = Waits::of(answered.collect());
     let promise = A::promise();

@@ -16,6 +16,7 @@ use crate::{
     meter::Meter,
     presentation::{Captions, Holds, Roles},
     promise::Promise,
+    series::Series,
     spans::Services,
     summary::{Described, Summary},
 };
@@ -56,7 +57,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`is_whole`](Self::is_whole) |
 /// | Byzantine faults | [`byzantine`](Self::byzantine), [`signed_again`](Self::signed_again) |
 /// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
-/// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter) |
+/// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`ask`](Self::ask), [`say`](Self::say), [`summary`](Self::summary) |
 /// | Films (HTML timelines), the stage (debugger) and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`narrator`](Self::narrator) |
 pub trait Simulated: Algorithm {
@@ -261,6 +262,12 @@ pub trait Simulated: Algorithm {
     fn meter(config: &ConfigOf<Self>) -> Option<Box<dyn Meter<Self::Node>>> {
         let _ = config;
         None
+    }
+
+    /// Adds an event to the algorithm's own counts for each second, such as `series.add("retries", 1)`. The charts over time draw them
+    /// beside the clients' counts `offered`, `attempts` and `answers`. A count with one of these names replaces the clients' count.
+    fn count(event: &EventOf<Self>, series: &mut Series) {
+        let _ = (event, series);
     }
 
     /// What a scenario may wait for.

@@ -9,6 +9,8 @@ use synod_protocol::{
     Effect, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation, What, note::Importance,
 };
 
+use crate::series::Series;
+
 /// Picks from the steps of an algorithm what a person should read.
 pub trait Summary<N: Node> {
     /// The line that tells of an event; `None` for most events.
@@ -140,7 +142,8 @@ impl<N: Node> Storyteller<N> {
     }
 
     /// The whole story of a run that ended at this time.
-    pub(crate) fn finish(mut self, end: Time) -> (Story, Box<dyn Summary<N>>) {
+    pub(crate) fn finish(mut self, end: Time, series: Series) -> (Story, Box<dyn Summary<N>>) {
+        self.lines.series = series;
         // No step belongs to these lines, and none of them is a moment.
         self.algorithm.left_open().into_iter().for_each(|line| self.lines.tell(0, end, line));
         (self.lines, self.algorithm)
@@ -197,6 +200,7 @@ pub struct Story {
     moments: Vec<u64>,
     /// How many lines are no details, with those that were not kept.
     plain: usize,
+    series: Series,
 }
 
 /// The longest story that is printed as a whole, in lines. Of a longer one, only the beginning and the end are printed.
@@ -223,6 +227,11 @@ impl Story {
     /// The steps around which the files of a long run keep others.
     pub fn moments(&self) -> &[u64] {
         &self.moments
+    }
+
+    /// The counts for each second of the run.
+    pub fn series(&self) -> &Series {
+        &self.series
     }
 
     /// The text. Without `everything`, details are left out, and so is the middle of a long story.

@@ -13,9 +13,11 @@ Examples:
   synod measure raft --over clients=1..10 --faults none --format csv  all values from 1 to 10, as CSV
   synod measure raft --over network.loss=0%,5%,10% --faults none --out loss.svg  one chart for each column
   synod measure raft --over nodes=3,5 --columns p99_ms,bytes     only these columns, under all faults
+  synod measure raft --over time --set client.rate=100 --faults crash  calls and answers in each second
 
 Columns: calls (answered, per run), calls_per_s (per virtual second), p50_ms and p99_ms (latency), messages (between
-nodes, per run), bytes (only with --columns), the algorithm's own, and violated (runs). See docs/measure.md.";
+nodes, per run), bytes (only with --columns), the algorithm's own, and violated (runs). With --over time: offered,
+attempts, answers and the algorithm's own (per second), and faults (a share of the second). See docs/measure.md.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{MEASURE_EXAMPLES}\n\n{}", exit::HELP))]
@@ -24,7 +26,7 @@ pub(crate) struct MeasureArgs {
     #[arg(value_parser = algorithm())]
     pub algorithm: &'static Entry,
 
-    /// The setting to vary and its values: nodes, clients, or any name that --set takes. 1..10 includes 10
+    /// The setting to vary and its values: nodes, clients, or any name that --set takes. 1..10 includes 10. `time` gives a row for each second
     #[arg(long, value_name = "SETTING=VALUES", value_parser = over)]
     pub over: Over,
 
@@ -93,9 +95,13 @@ pub(crate) enum TableFormat {
     Svg,
 }
 
-/// Parses a setting with its values, each as `--set` would.
+/// Parses a setting with its values, each as `--set` would. Only `time` has no values.
 fn over(text: &str) -> Result<Over, String> {
-    let over: Over = text.parse()?;
+    if text == "time" {
+        return Ok(Over { setting: text.to_owned(), values: Vec::new() });
+    }
+    let over: Over =
+        text.parse().map_err(|why| if text.contains('=') { why } else { format!("{why}; or write time") })?;
     for value in &over.values {
         knob_of_a_run(&format!("{}={value}", over.setting))?;
     }

@@ -5,6 +5,7 @@ use anstream::{eprintln, print};
 use anyhow::anyhow;
 use clap::ValueEnum;
 use synod_lab_core::measure::{self, Plan, Table};
+use synod_protocol::Violation;
 
 use crate::{
     args::{Files, Knob, MeasureArgs, RunArgs, SpanDetail, TableFormat},
@@ -15,6 +16,7 @@ use crate::{
 
 #[cfg(feature = "charts")]
 mod chart;
+mod time;
 
 /// The largest number that `synod run --nodes` takes. Larger clusters are set with `--set nodes=N`.
 const MOST_NODES_OF_RUN: u32 = 99;
@@ -26,14 +28,25 @@ const MOST_NODES_OF_RUN: u32 = 99;
 pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
     refuse_twice_set(args)?;
     let by_name = || TableFormat::from_str(args.out.as_ref()?.extension()?.to_str()?, true).ok();
-    let format = formatter(args.format.or_else(by_name).unwrap_or(TableFormat::Table)).ok_or_else(|| {
+    let format = args.format.or_else(by_name).unwrap_or(TableFormat::Table);
+    let plan = Plan {
+        over: args.over.clone(),
+        seeds: args.seeds,
+        bytes: args.columns.iter().any(|name| name == "bytes"),
+        keeps_violated: args.allow_violations,
+        jobs: args.jobs.map(usize::from),
+    };
+    args.out.as_deref().map_or(Ok(()), check_place)?;
+    if args.over.values.is_empty() {
+        return time::measure(args, &plan, format);
+    }
+    let format = formatter(format).ok_or_else(|| {
         Failure::usage(anyhow!(
             "this build draws no SVG: build it with `--features charts`, or use --format csv"
         ))
     })?;
-    args.out.as_deref().map_or(Ok(()), check_place)?;
     let values = &args.over.values;
-    let options = values.iter().map(|value| Options::new(&run_args(args, value), args.seeds.from));
+    let options = values.iter().map(|value| Options::new(&varied(args, value), args.seeds.from));
     let options: Vec<Options> = options.collect::<Result<_, _>>()?;
     let options_of = |value: &str, seed| {
         let mut options = options[values.iter().position(|known| known == value).unwrap_or(0)].clone();
@@ -43,41 +56,54 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
     if let Ok((config, _)) = options[0].configured() {
         options[0].warn(&config);
     }
-    let plan = Plan {
-        over: args.over.clone(),
-        seeds: args.seeds,
-        bytes: args.columns.iter().any(|name| name == "bytes"),
-        keeps_violated: args.allow_violations,
-        jobs: args.jobs.map(usize::from),
-    };
     let configure = |value: &str, seed| options_of(value, seed).configured().map_err(|it| told(&it.error));
     let interrupted = interruptible("measurement");
     let bar = progress("measuring", args.seeds.count(None).saturating_mul(values.len() as u64));
     let table = measure::table(&args.algorithm.subject, &plan, &configure, &interrupted, &mut || bar.inc(1));
     bar.finish_and_clear();
     let mut table = table.map_err(|why| Failure::usage(anyhow!(why)))?;
-    let verdict =
-        report_failures(&table, args.allow_violations, &|value, seed| options_of(value, seed).command());
+    let mut verdict = Exit::Holds;
+    for row in &table.rows {
+        let (which, command) =
+            (format!("{}={}: ", table.setting, row.value), |seed| options_of(&row.value, seed).command());
+        let exit = report_failures(args, &which, &row.violated, &row.undecided, &command);
+        if verdict != Exit::Violated && exit != Exit::Holds {
+            verdict = exit;
+        }
+    }
     let is_interrupted = interrupted.load(Ordering::Relaxed) && table.rows.len() < values.len();
     if is_interrupted {
         eprintln!("interrupted after {} of {} values", table.rows.len(), values.len());
     }
+    let exit = if is_interrupted { Exit::Interrupted } else { verdict };
+    keep_columns(args, exit, &mut |names| table.keep(names))?;
+    write(args, &format(&table).map_err(Failure::internal)?)?;
+    Ok(exit)
+}
+
+/// Applies `--columns`. The algorithm's own columns are known only after the runs, and runs that failed may have kept them from appearing.
+fn keep_columns(
+    args: &MeasureArgs,
+    exit: Exit,
+    keep: &mut dyn FnMut(&[String]) -> Result<(), String>,
+) -> Result<(), Failure> {
     if !args.columns.is_empty()
-        && let Err(why) = table.keep(&args.columns)
+        && let Err(why) = keep(&args.columns)
     {
-        // The algorithm's own columns are known only now, and runs that failed may have kept them from appearing.
-        if verdict == Exit::Holds && !is_interrupted {
+        if exit == Exit::Holds {
             return Err(Failure::usage(anyhow!("--columns: {why}")));
         }
         eprintln!("warning: --columns: {why}");
     }
-    let text = format(&table).map_err(Failure::internal)?;
-    match &args.out {
-        Some(file) => fs::write(file, text)
-            .map_err(|error| Failure::environment(anyhow!("--out {}: {error}", file.display())))?,
-        None => print!("{text}"),
-    }
-    Ok(if is_interrupted { Exit::Interrupted } else { verdict })
+    Ok(())
+}
+
+fn write(args: &MeasureArgs, text: &str) -> Result<(), Failure> {
+    let Some(file) = &args.out else {
+        print!("{text}");
+        return Ok(());
+    };
+    fs::write(file, text).map_err(|error| Failure::environment(anyhow!("--out {}: {error}", file.display())))
 }
 
 /// Refuses an option that the varied setting would override.
@@ -107,8 +133,8 @@ fn check_place(file: &Path) -> Result<(), Failure> {
     Err(Failure::environment(anyhow!("--out {}: {why}", file.display())))
 }
 
-/// The command line of `synod run` for one value of the setting.
-fn run_args(args: &MeasureArgs, value: &str) -> RunArgs {
+/// The command line of `synod run` with the options that all runs share.
+fn run_args(args: &MeasureArgs) -> RunArgs {
     let mut run = RunArgs {
         algorithm: args.algorithm,
         nodes: args.nodes.filter(|nodes| *nodes <= MOST_NODES_OF_RUN),
@@ -133,6 +159,12 @@ fn run_args(args: &MeasureArgs, value: &str) -> RunArgs {
     };
     let many = args.nodes.filter(|nodes| *nodes > MOST_NODES_OF_RUN);
     run.set.extend(many.map(|nodes| Knob(("nodes".to_owned(), nodes.to_string()))));
+    run
+}
+
+/// The command line of `synod run` for one value of the setting.
+fn varied(args: &MeasureArgs, value: &str) -> RunArgs {
+    let mut run = run_args(args);
     // The time between calls follows the options, and not `--set`. The number of nodes is always set, because `--nodes` would
     // choose the algorithm's own scenario for one size only.
     let number = value.parse::<u32>().ok().filter(|_| !args.swarm);
@@ -148,38 +180,35 @@ fn run_args(args: &MeasureArgs, value: &str) -> RunArgs {
     run
 }
 
-/// Names the first run of each row that failed or could not be checked, and returns the exit code for them.
-fn report_failures(table: &Table, are_allowed: bool, command: &dyn Fn(&str, u64) -> String) -> Exit {
-    let (setting, runs) = (&table.setting, table.seeds.count(None));
-    let fate = match are_allowed {
+/// Names the first run of a list of seeds that failed, and the first that could not be checked. Returns the exit code for them.
+fn report_failures(
+    args: &MeasureArgs,
+    which: &str,
+    violated: &[(u64, Violation)],
+    undecided: &[u64],
+    command: &dyn Fn(u64) -> String,
+) -> Exit {
+    let runs = args.seeds.count(None);
+    let fate = match args.allow_violations {
         true => "the averages include them",
         false => "the averages leave them out (--allow-violations includes them)",
     };
-    for row in &table.rows {
-        let value = &row.value;
-        if let Some((seed, violation)) = row.violated.first() {
-            eprintln!(
-                "{setting}={value}: {} of {runs} runs violate a property, and {fate}",
-                row.violated.len()
-            );
-            eprintln!("  seed {seed}: {violation}\n  {}", command(value, *seed));
-        }
-        if let Some(seed) = row.undecided.first() {
-            let count = row.undecided.len();
-            eprintln!(
-                "{setting}={value}: {count} of {runs} runs could not be checked, and the averages include them"
-            );
-            eprintln!("  {}", command(value, *seed));
-        }
+    if let Some((seed, violation)) = violated.first() {
+        eprintln!("{which}{} of {runs} runs violate a property, and {fate}", violated.len());
+        eprintln!("  seed {seed}: {violation}\n  {}", command(*seed));
     }
-    if are_allowed {
-        Exit::Holds
-    } else if table.rows.iter().any(|row| !row.violated.is_empty()) {
-        Exit::Violated
-    } else if table.rows.iter().any(|row| !row.undecided.is_empty()) {
-        Exit::Inconclusive
-    } else {
-        Exit::Holds
+    if let Some(seed) = undecided.first() {
+        eprintln!(
+            "{which}{} of {runs} runs could not be checked, and the averages include them",
+            undecided.len()
+        );
+        eprintln!("  {}", command(*seed));
+    }
+    match (violated, undecided) {
+        _ if args.allow_violations => Exit::Holds,
+        ([_, ..], _) => Exit::Violated,
+        (_, [_, ..]) => Exit::Inconclusive,
+        _ => Exit::Holds,
     }
 }
 

@@ -77,12 +77,7 @@ impl Table {
 
     /// Returns the table as CSV. A column without samples has an empty field.
     pub fn csv(&self) -> String {
-        let field = |text: &String| match text.contains([',', '"', '\n']) {
-            true => format!("\"{}\"", text.replace('"', "\"\"")),
-            false => text.clone(),
-        };
-        let lines = self.cells(&|number| number.map(|number| number.to_string()).unwrap_or_default());
-        lines.iter().map(|line| line.iter().map(field).collect::<Vec<_>>().join(",") + "\n").collect()
+        csv(&self.cells(&|number| number.map(|number| number.to_string()).unwrap_or_default()))
     }
 
     /// Returns the table as JSON. A column without samples is `null`.
@@ -129,19 +124,30 @@ impl Table {
 
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lines = self.cells(&|number| number.map_or_else(|| "-".to_owned(), rounded));
-        let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
-        let widths: Vec<usize> = (0..lines[0].len()).map(width).collect();
-        lines.iter().try_for_each(|line| {
-            let cells: Vec<_> =
-                line.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
-            writeln!(f, "{}", cells.join("  "))
-        })
+        aligned(&self.cells(&|number| number.map_or_else(|| "-".to_owned(), rounded)), f)
     }
 }
 
+pub(super) fn csv(lines: &[Vec<String>]) -> String {
+    let field = |text: &String| match text.contains([',', '"', '\n']) {
+        true => format!("\"{}\"", text.replace('"', "\"\"")),
+        false => text.clone(),
+    };
+    lines.iter().map(|line| line.iter().map(field).collect::<Vec<_>>().join(",") + "\n").collect()
+}
+
+/// Writes the cells in columns. The first line is the head.
+pub(super) fn aligned(lines: &[Vec<String>], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..lines[0].len()).map(width).collect();
+    lines.iter().try_for_each(|line| {
+        let cells: Vec<_> = line.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
+        writeln!(f, "{}", cells.join("  "))
+    })
+}
+
 /// Writes four significant digits, and all digits before the point.
-fn rounded(number: f64) -> String {
+pub(super) fn rounded(number: f64) -> String {
     let (mut decimals, mut scaled) = (0, number.abs());
     while scaled > 0.0 && scaled < 1_000.0 && decimals < 12 {
         (decimals, scaled) = (decimals + 1, scaled * 10.0);

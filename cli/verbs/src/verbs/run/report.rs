@@ -93,7 +93,11 @@ impl Report {
             None if faults.len() > 6 => format!("{} classes of faults", faults.len()),
             None => names(),
         };
-        let (nodes, clients) = (count(nodes.into(), "node"), count(clients.into(), "client"));
+        let clients = match self.config.is_open_loop() {
+            true => "open-loop load".to_owned(),
+            false => count(clients.into(), "client"),
+        };
+        let nodes = count(nodes.into(), "node");
         format!("{}, seed {seed}: {nodes}, {clients}, {strikes}", self.entry.name())
     }
 
@@ -117,6 +121,10 @@ impl Report {
         }
         writeln!(out, "{:>8}  the end", self.run.end.to_string())?;
         writeln!(out)?;
+        let series = self.run.story.series();
+        if series.has_chart() && series.is_of_load() {
+            writeln!(out, "{}", series.text())?;
+        }
         if verbose {
             self.write_counts(out)?;
         }

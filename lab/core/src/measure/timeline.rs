@@ -1,0 +1,168 @@
+//! Measures an algorithm over time: the counts of each second, averaged over a list of seeds.
+use std::{fmt, ops::ControlFlow, sync::atomic::AtomicBool};
+
+use serde_json::{Map, Value as Json, json};
+use synod_protocol::Violation;
+use synod_simulator::Liveness;
+
+use super::{
+    Plan, count_of, jobs_of,
+    table::{aligned, csv, rounded},
+};
+use crate::{
+    promise::Judged,
+    run::Run,
+    series::Series,
+    sweep::{hunt::hunt, plan::Seeds},
+    verdict::LIVENESS,
+};
+
+/// The column with the share of each second in which a fault was in effect.
+const FAULTS: &str = "faults";
+
+/// The result of `synod measure --over time`. `Display` prints it as a table.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Timeline {
+    /// The name of the algorithm.
+    pub algorithm: &'static str,
+    /// The seeds that were run. After an interruption, they are fewer than the plan has.
+    pub seeds: Seeds,
+    /// The counts of the runs that take part in the averages.
+    pub series: Series,
+    /// The seeds that violated a property.
+    pub violated: Vec<(u64, Violation)>,
+    /// The seeds that could not be checked: their history was too hard, or too few nodes were left.
+    pub undecided: Vec<u64>,
+}
+
+/// Makes the run of each seed of a plan, whose setting is not used. `progress` is called after each.
+///
+/// # Errors
+/// There are no seeds or too many, a seed makes no run, or the runs are too different in length to have the same rows.
+pub fn over_time(
+    algorithm: &'static str,
+    plan: &Plan,
+    run: &(dyn Fn(u64) -> Result<Run, String> + Sync),
+    interrupted: &AtomicBool,
+    progress: &mut dyn FnMut(),
+) -> Result<Timeline, String> {
+    let (count, from) = (count_of(plan)?, plan.seeds.from);
+    let seeds = Seeds { to: from, ..plan.seeds };
+    let mut timeline =
+        Timeline { algorithm, seeds, series: Series::default(), violated: Vec::new(), undecided: Vec::new() };
+    let mut error = None;
+    let sample = |number| run(from + number).map(judged);
+    hunt(0..count, jobs_of(plan), interrupted, &sample, &mut |number, sample| {
+        error = sample.and_then(|sample| timeline.add(from + number, sample, plan.keeps_violated)).err();
+        progress();
+        if error.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+    error.map_or(Ok(timeline), Err)
+}
+
+/// The counts of a run, the property that it violates, and whether something could not be checked.
+type Sample = (Series, Option<Violation>, bool);
+
+fn judged(run: Run) -> Sample {
+    let late = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, run.after_the_heal));
+    let broken = match &run.promise.1 {
+        Judged::Broken(story) => Some(Violation::new(run.property, story.lines().next().unwrap_or_default())),
+        _ => None,
+    };
+    let is_undecided =
+        matches!(run.promise.1, Judged::Undecided(_)) || matches!(run.liveness, Liveness::TooFewLeft { .. });
+    (run.story.series().clone(), run.violation.or(broken).or(late), is_undecided)
+}
+
+impl Timeline {
+    fn add(&mut self, seed: u64, sample: Sample, keeps_violated: bool) -> Result<(), String> {
+        let (series, violation, is_undecided) = sample;
+        if ![0, series.seconds_per_row()].contains(&self.series.seconds_per_row()) {
+            return Err(
+                "the seeds draw runs of different lengths above an hour; set one with --sim-time".to_owned()
+            );
+        }
+        if violation.is_none() || keeps_violated {
+            self.series.merge(&series);
+        }
+        match violation {
+            Some(violation) => self.violated.push((seed, violation)),
+            None => self.undecided.extend(is_undecided.then_some(seed)),
+        }
+        self.seeds.to = seed + 1;
+        Ok(())
+    }
+
+    /// Keeps only these counts, in this order. The column `faults` always stays.
+    ///
+    /// # Errors
+    /// One of them does not exist.
+    pub fn keep(&mut self, names: &[String]) -> Result<(), String> {
+        let known = self.series.names();
+        let find = |name: &String| {
+            let found = known.iter().copied().find(|known| known == name);
+            found.ok_or_else(|| format!("no run counted `{name}`; there are {}", known.join(", ")))
+        };
+        let names: Vec<_> =
+            names.iter().filter(|name| *name != FAULTS).map(find).collect::<Result<_, _>>()?;
+        self.series.keep(&names);
+        Ok(())
+    }
+
+    /// Returns the table as CSV.
+    pub fn csv(&self) -> String {
+        csv(&self.cells(&|number| number.to_string()))
+    }
+
+    /// Returns the table as JSON.
+    pub fn json(&self) -> Json {
+        let columns = self.columns();
+        let row = |row: usize| {
+            let numbers = columns.iter().map(|(name, numbers)| ((*name).to_owned(), json!(numbers[row])));
+            json!({ "second": self.second(row), "numbers": numbers.collect::<Map<_, _>>() })
+        };
+        let violated =
+            self.violated.iter().map(|(seed, it)| json!({ "seed": seed, "property": it.property }));
+        json!({
+            "schema": "synod.timeline/1",
+            "algorithm": self.algorithm,
+            "seeds": self.seeds,
+            "columns": columns.iter().map(|(name, _)| *name).collect::<Vec<_>>(),
+            "rows": (0..self.series.rows()).map(row).collect::<Vec<_>>(),
+            "violated": violated.collect::<Vec<_>>(),
+            "undecided": self.undecided,
+        })
+    }
+
+    /// Returns the chart as SVG.
+    pub fn svg(&self) -> String {
+        self.series.svg(&format!("{}, seeds {}", self.algorithm, self.seeds))
+    }
+
+    fn second(&self, row: usize) -> u64 {
+        row as u64 * self.series.seconds_per_row()
+    }
+
+    fn columns(&self) -> Vec<(&'static str, Vec<f64>)> {
+        let counts = self.series.names().into_iter().map(|name| (name, self.series.per_second(name)));
+        counts.chain([(FAULTS, self.series.faults())]).collect()
+    }
+
+    /// The head and the rows as texts.
+    fn cells(&self, written: &dyn Fn(f64) -> String) -> Vec<Vec<String>> {
+        let mut lines = vec![vec!["second".to_owned()]];
+        lines.extend((0..self.series.rows()).map(|row| vec![self.second(row).to_string()]));
+        for (name, numbers) in self.columns() {
+            let cells = [name.to_owned()].into_iter().chain(numbers.into_iter().map(written));
+            lines.iter_mut().zip(cells).for_each(|(line, cell)| line.push(cell));
+        }
+        lines
+    }
+}
+
+impl fmt::Display for Timeline {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        aligned(&self.cells(&rounded), f)
+    }
+}

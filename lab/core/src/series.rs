@@ -1,0 +1,228 @@
+//! Counts for each second of a run: offered calls, attempts, answers, and the algorithm's own.
+//!
+//! The counts cover the whole seconds of the main phase, in which faults strike. They are taken from every step, so they are complete
+//! also where the files of a long run are not.
+use synod_protocol::{Answer, Caller, Effect, Node, Nodes, Observer, Place, Step, Time, Violation, What};
+use synod_simulator::{Config, Outages};
+
+mod chart;
+
+/// The clients' counts: new calls, all tries of calls, and answers that came in time and [took effect](crate::Simulated::takes_effect).
+pub const COUNTS: [&str; 3] = ["offered", "attempts", "answers"];
+
+/// A run of more seconds than this has rows of several seconds.
+const MOST_ROWS: u64 = 3_600;
+const SECOND: u64 = 1_000_000_000;
+
+/// Named counts over time, of one run or summed over several.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Series {
+    /// The length of a row, in nanoseconds.
+    width: u64,
+    /// The row to which [`Series::add`] adds.
+    row: usize,
+    columns: Vec<(&'static str, Vec<u64>)>,
+    /// The nanoseconds of each row during which a fault was in effect.
+    faulty: Vec<u64>,
+    /// How many runs lasted to the end of each row.
+    runs: Vec<u64>,
+    is_of_load: bool,
+}
+
+impl Series {
+    /// Adds to a count in the current second. The counts appear in the order of their first use.
+    pub fn add(&mut self, name: &'static str, amount: u64) {
+        let row = self.row;
+        add_at(self.column(name), row, amount);
+    }
+
+    fn column(&mut self, name: &'static str) -> &mut Vec<u64> {
+        let place = self.columns.iter().position(|(known, _)| *known == name).unwrap_or(self.columns.len());
+        if place == self.columns.len() {
+            self.columns.push((name, Vec::new()));
+        }
+        &mut self.columns[place].1
+    }
+
+    /// Returns the names of the counts: [`COUNTS`], and then the algorithm's own.
+    pub fn names(&self) -> Vec<&'static str> {
+        self.columns.iter().map(|(name, _)| *name).collect()
+    }
+
+    /// Returns how many rows there are.
+    pub fn rows(&self) -> usize {
+        self.runs.len()
+    }
+
+    /// Returns the length of a row in seconds. It is 1 unless the run is longer than an hour.
+    pub fn seconds_per_row(&self) -> u64 {
+        self.width / SECOND
+    }
+
+    /// Returns a count per second for each row, averaged over the runs that lasted so long. A name that was never counted has zeros.
+    pub fn per_second(&self, name: &str) -> Vec<f64> {
+        let column = self.columns.iter().find(|(known, _)| *known == name);
+        self.means(column.map_or(&[], |(_, sums)| sums), self.seconds_per_row())
+    }
+
+    /// Returns the share of each row, from 0 to 1, during which a node was down or a fault was in effect.
+    pub fn faults(&self) -> Vec<f64> {
+        self.means(&self.faulty, self.width)
+    }
+
+    fn means(&self, sums: &[u64], unit: u64) -> Vec<f64> {
+        let sum = |row| sums.get(row).copied().unwrap_or(0) as f64;
+        self.runs.iter().enumerate().map(|(row, runs)| sum(row) / (*runs as f64 * unit as f64)).collect()
+    }
+
+    /// Says whether the run is long enough for a chart.
+    pub fn has_chart(&self) -> bool {
+        self.rows() >= 5
+    }
+
+    /// Says whether the run is about its load: it has an open loop, or the algorithm has counts of its own. Reports then lead with the chart.
+    pub fn is_of_load(&self) -> bool {
+        self.is_of_load
+    }
+
+    /// Adds another run, whose rows must be as long.
+    pub(crate) fn merge(&mut self, other: &Series) {
+        let add = |sums: &mut Vec<u64>, more: &[u64]| {
+            more.iter().take(other.rows()).enumerate().for_each(|(row, amount)| add_at(sums, row, *amount));
+        };
+        other.columns.iter().for_each(|(name, sums)| add(self.column(name), sums));
+        add(&mut self.faulty, &other.faulty);
+        add(&mut self.runs, &other.runs);
+        (self.width, self.is_of_load) = (other.width, self.is_of_load || other.is_of_load);
+    }
+
+    /// Keeps only these counts, in this order.
+    pub(crate) fn keep(&mut self, names: &[&'static str]) {
+        self.columns = names.iter().map(|name| (*name, self.column(name).clone())).collect();
+    }
+}
+
+fn add_at(sums: &mut Vec<u64>, row: usize, amount: u64) {
+    if sums.len() <= row {
+        sums.resize(row + 1, 0);
+    }
+    sums[row] = sums[row].saturating_add(amount);
+}
+
+/// Counts the steps of a run. Only `observe` is compiled for each algorithm.
+pub(crate) struct Counter<N: Node> {
+    count: fn(&N::Event, &mut Series),
+    takes_effect: fn(&N::Response) -> bool,
+    pub(crate) counted: Counted,
+}
+
+/// The counts so far.
+pub(crate) struct Counted {
+    of_clients: Series,
+    of_algorithm: Series,
+    /// The number of each client's newest call.
+    newest: Vec<u64>,
+    outages: Outages,
+    /// The time up to which the outages are counted.
+    until: u64,
+    /// The end of the main phase.
+    end: u64,
+}
+
+impl<N: Node> Counter<N> {
+    pub(crate) fn new(
+        config: &Config,
+        count: fn(&N::Event, &mut Series),
+        takes_effect: fn(&N::Response) -> bool,
+    ) -> Self {
+        Counter { count, takes_effect, counted: Counted::new(config) }
+    }
+}
+
+impl<N: Node> Observer<N> for Counter<N> {
+    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
+        let counted = &mut self.counted;
+        if !counted.advance(step.at) {
+            return Ok(());
+        }
+        match (&step.what, step.place) {
+            (What::Called { caller, .. }, _) => counted.called(*caller),
+            (What::Returned { answer, .. }, _) => {
+                if matches!(&**answer, Answer::Done(response) if (self.takes_effect)(response)) {
+                    counted.of_clients.add(COUNTS[2], 1);
+                }
+            }
+            (What::Fault { what }, _) => counted.announced(step.at, what),
+            (What::Booted { .. }, Place::Node(node)) => counted.outages.set_up(node, true),
+            (What::Crashed { .. } | What::Ended { .. }, Place::Node(node)) => {
+                counted.outages.set_up(node, false)
+            }
+            _ => {}
+        }
+        for effect in step.what.effects() {
+            if let Effect::Event(event) = effect {
+                (self.count)(event, &mut counted.of_algorithm);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Counted {
+    fn new(config: &Config) -> Counted {
+        let of_clients = Series {
+            width: config.safety.as_secs().div_ceil(MOST_ROWS).max(1).saturating_mul(SECOND),
+            columns: COUNTS.map(|name| (name, Vec::new())).into(),
+            is_of_load: config.is_open_loop(),
+            ..Series::default()
+        };
+        let (end, outages) = (Time::ZERO.after(config.safety).0, Outages::default());
+        Counted { of_clients, of_algorithm: Series::default(), newest: Vec::new(), outages, until: 0, end }
+    }
+
+    /// Goes on to this time, and says whether it is in the main phase.
+    fn advance(&mut self, to: Time) -> bool {
+        let (now, series) = (to.0.min(self.end), &mut self.of_clients);
+        while self.until < now {
+            let row_ends = (series.row as u64 + 1) * series.width;
+            let next = now.min(row_ends);
+            if self.outages.is_any() {
+                add_at(&mut series.faulty, series.row, next - self.until);
+            }
+            if next == row_ends {
+                series.runs.push(1);
+                series.row += 1;
+                self.of_algorithm.row += 1;
+            }
+            self.until = next;
+        }
+        to.0 < self.end
+    }
+
+    fn called(&mut self, Caller { client, number, .. }: Caller) {
+        let client = client.0 as usize;
+        self.newest.resize(self.newest.len().max(client + 1), 0);
+        if std::mem::replace(&mut self.newest[client], number) != number {
+            self.of_clients.add(COUNTS[0], 1);
+        }
+        self.of_clients.add(COUNTS[1], 1);
+    }
+
+    fn announced(&mut self, at: Time, what: &str) {
+        if what.starts_with("liveness phase:") {
+            self.end = at.0;
+        }
+        self.outages.announce(what);
+    }
+
+    /// Returns the counts of a run that ended at this time.
+    pub(crate) fn finish(mut self, end: Time) -> Series {
+        self.advance(end);
+        let mut series = self.of_clients;
+        for (name, sums) in self.of_algorithm.columns {
+            *series.column(name) = sums;
+            series.is_of_load = true;
+        }
+        series
+    }
+}

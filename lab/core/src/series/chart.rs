@@ -1,0 +1,133 @@
+//! Draws counts over time: as SVG for `synod measure` and the film, and as text for a terminal.
+use std::fmt::{self, Write};
+
+use super::Series;
+
+/// Colours that colour-blind people can tell apart (Okabe and Ito), on white and on black.
+const COLOURS: [&str; 6] = ["#56b4e9", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#0072b2"];
+
+/// The plot within the picture, in pixels.
+const LEFT: f64 = 56.0;
+const TOP: f64 = 30.0;
+const WIDTH: f64 = 920.0;
+const HEIGHT: f64 = 160.0;
+
+/// The most characters of a line of the text chart, without its labels.
+const MOST_CELLS: usize = 60;
+
+impl Series {
+    /// Draws a line for each count, with the faults as grey bands. The element with the class `plot` covers the time in its
+    /// `data-seconds`.
+    pub fn svg(&self, title: &str) -> String {
+        let mut svg = String::new();
+        // Writing to a string cannot fail.
+        let _ = self.write_svg(&mut svg, &escaped(title));
+        svg
+    }
+
+    fn write_svg(&self, out: &mut String, title: &str) -> fmt::Result {
+        let lines: Vec<Vec<f64>> = self.names().iter().map(|name| self.per_second(name)).collect();
+        let seconds = (self.rows() as u64 * self.seconds_per_row()).max(1) as f64;
+        let most = lines.iter().flatten().copied().fold(1.0, f64::max);
+        let step = round_step(most / 4.0);
+        let top = (most / step).ceil() * step;
+        let x = |row: f64| LEFT + WIDTH * row / self.rows().max(1) as f64;
+        let y = |count: f64| TOP + HEIGHT * (1.0 - count / top);
+        writeln!(
+            out,
+            r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 1000 214" role="img" font-family="sans-serif" font-size="12" fill="currentColor">
+<title>{title}</title>
+<rect class="paper" width="1000" height="214" fill="white"/>
+<rect class="plot" data-seconds="{seconds}" x="{LEFT}" y="{TOP}" width="{WIDTH}" height="{HEIGHT}" fill="none"/>
+<text x="{}" y="16" text-anchor="end">{title}</text>"#,
+            LEFT + WIDTH
+        )?;
+        let mut row = 0.0;
+        for band in self.faults().chunk_by(|a, b| a == b) {
+            let (from, to) = (x(row), x(row + band.len() as f64));
+            if band[0] > 0.0 {
+                let (width, opacity) = (to - from, 0.08 + 0.27 * band[0]);
+                writeln!(
+                    out,
+                    r#"<rect class="fault" x="{from:.1}" y="{TOP}" width="{width:.1}" height="{HEIGHT}" fill="gray" opacity="{opacity:.2}"/>"#
+                )?;
+            }
+            row += band.len() as f64;
+        }
+        for count in (0..=(top / step) as u32).map(|nth| f64::from(nth) * step) {
+            let (at, label) = (y(count), LEFT - 6.0);
+            writeln!(out, r#"<path d="M{LEFT} {at:.1}h{WIDTH}" stroke="gray" opacity="0.35"/>"#)?;
+            writeln!(out, r#"<text x="{label}" y="{:.1}" text-anchor="end">{count}/s</text>"#, at + 4.0)?;
+        }
+        let step = round_step(seconds / 12.0);
+        for second in (0..=(seconds / step) as u32).map(|nth| f64::from(nth) * step) {
+            let at = LEFT + WIDTH * second / seconds;
+            writeln!(out, r#"<text x="{at:.1}" y="207" text-anchor="middle">{second} s</text>"#)?;
+        }
+        let mut left = LEFT;
+        for (place, (name, line)) in self.names().iter().zip(&lines).enumerate() {
+            // Earlier lines are wider, so that they stay visible where later ones have the same values.
+            let width = [5.0, 3.0].get(place).unwrap_or(&1.5);
+            let dashes = if place < COLOURS.len() { "none" } else { "4 3" };
+            let colour = COLOURS[place % COLOURS.len()];
+            write!(
+                out,
+                r#"<path fill="none" stroke="{colour}" stroke-width="{width}" stroke-dasharray="{dashes}" stroke-linejoin="round" d="M{left} 12h18"#
+            )?;
+            for (row, count) in line.iter().enumerate() {
+                write!(
+                    out,
+                    "{}{:.1} {:.1}",
+                    if row == 0 { 'M' } else { 'L' },
+                    x(row as f64 + 0.5),
+                    y(*count)
+                )?;
+            }
+            writeln!(out, r#""/><text x="{}" y="16">{}</text>"#, left + 23.0, escaped(name))?;
+            left += 38.0 + 7.0 * name.chars().count() as f64;
+        }
+        writeln!(out, r#"<path d="M{left} 6h18v12h-18z" fill="gray" opacity="0.35"/>"#)?;
+        writeln!(out, r#"<text x="{}" y="16">faults</text></svg>"#, left + 23.0)
+    }
+
+    /// Draws a line of bars for each count, all on one scale, and below them the faults and the time.
+    pub fn text(&self) -> String {
+        const BARS: [char; 9] = ['·', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
+        let per_cell = self.rows().div_ceil(MOST_CELLS).max(1);
+        let cells = |rows: Vec<f64>| -> Vec<f64> {
+            rows.chunks(per_cell).map(|rows| rows.iter().sum::<f64>() / rows.len() as f64).collect()
+        };
+        let names = self.names();
+        let lines: Vec<Vec<f64>> = names.iter().map(|name| cells(self.per_second(name))).collect();
+        let most = lines.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
+        let indent = names.iter().map(|name| name.chars().count()).fold(8, usize::max);
+        let mut text = String::new();
+        for (name, line) in names.iter().zip(&lines) {
+            // Only a count of zero has no bar.
+            let bar = |count: &f64| BARS[((count / most * 8.0).round() as usize).max((*count > 0.0).into())];
+            let bars: String = line.iter().map(bar).collect();
+            text += &format!("{name:>indent$}  {bars}  {:.0}/s at the end\n", line.last().unwrap_or(&0.0));
+        }
+        let faults: String =
+            cells(self.faults()).iter().map(|share| if *share > 0.0 { '░' } else { ' ' }).collect();
+        if faults.contains('░') {
+            text += &format!("{:>indent$}  {}\n", "faults", faults.trim_end());
+        }
+        let end = format!("{}s", self.rows() as u64 * self.seconds_per_row());
+        let width = faults.chars().count().saturating_sub(3);
+        text + &format!("{:>indent$}  0s {end:>width$}  █ is {most:.0}/s\n", "")
+    }
+}
+
+/// The least of 1, 2, 5, 10, 20, … that is not below this number.
+fn round_step(least: f64) -> f64 {
+    let mut power = 1.0;
+    while power * 5.0 < least {
+        power *= 10.0;
+    }
+    [power, power * 2.0].into_iter().find(|step| *step >= least).unwrap_or(power * 5.0)
+}
+
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;")
+}
