@@ -5,6 +5,7 @@ mod contract;
 mod harness;
 mod wrong;
 
+mod distribution;
 mod durable;
 mod replicated;
 mod shared;

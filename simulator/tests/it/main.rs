@@ -13,6 +13,7 @@ mod keyed;
 mod liveness;
 mod network;
 mod old_names;
+mod open_loop;
 mod overlaps;
 mod priorities;
 mod process;

@@ -1,0 +1,106 @@
+//! Open-loop load: calls arrive at their rate, whatever became of earlier calls.
+use std::ops::Range;
+use std::time::Duration;
+
+use synod_protocol::{Nodes, Observer, Place, Step, Violation, What, contract::Checker};
+use synod_simulator::{Config, Fault, Liveness, Outages, Outcome};
+
+use crate::toys::{Bug, Ledger, Rules, run, run_with};
+
+fn open(rate: &str, seconds: u64) -> Config {
+    let mut config =
+        Config { nodes: 3, operations: 1, safety: Duration::from_secs(seconds), ..Config::new(1) };
+    config.set_knob("client.rate", rate).expect("it is a rate");
+    config
+}
+
+fn calls_in(outcome: &Outcome<Ledger>, seconds: Range<u64>) -> usize {
+    outcome.calls.iter().filter(|call| seconds.contains(&(call.called.0 / 1_000_000_000))).count()
+}
+
+#[test]
+fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
+    let mut config = open("300", 10);
+    config.liveness.operations = 0;
+    config.client.try_for = Duration::from_secs(8);
+    config.client.give_up_after = Duration::from_secs(8);
+    let served = run(config.clone(), ());
+    let ignored = run_with(config.clone(), Rules::with(&config, Bug::Silent), ());
+    let times =
+        |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.called.0).collect::<Vec<_>>();
+    assert_eq!(times(&served), times(&ignored));
+    assert!((2_850..3_150).contains(&served.calls.len()), "{}", served.calls.len());
+    // Of the gaps of a Poisson process, a share of 1/e is longer than their mean.
+    let long = times(&served).windows(2).filter(|pair| pair[1] - pair[0] > 3_333_333).count();
+    assert!((1_020..1_190).contains(&long), "{long}");
+    // Clients are reused, so there are about as many sessions as calls under way.
+    let clients = |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.client.0).max();
+    assert!(clients(&served) < Some(100) && clients(&ignored) > Some(2_800), "{:?}", clients(&served));
+}
+
+#[test]
+fn the_rate_changes_at_its_stages() {
+    let outcome = run(open("20 then 400 at 2s then 20 at 3s", 5), ());
+    let counts = [0..2, 2..3, 3..5].map(|seconds| calls_in(&outcome, seconds));
+    assert!((25..60).contains(&counts[0]) && (340..460).contains(&counts[1]), "{counts:?}");
+    assert!((25..60).contains(&counts[2]), "{counts:?}");
+}
+
+#[test]
+fn under_faults_the_contract_holds_and_arrivals_end_with_the_safety_phase() {
+    let config = open("50", 12).with_faults(&[Fault::Crash, Fault::Loss, Fault::Pause]);
+    let outcome = run(config.clone(), Checker::<Ledger>::new(Rules::sound(&config)));
+    assert_eq!(outcome.violation, None);
+    assert!(matches!(outcome.liveness, Liveness::Live { .. }), "{:?}", outcome.liveness);
+    let later = outcome.calls.iter().filter(|call| call.called.0 >= 12_000_000_000).count() as u64;
+    assert!(later < config.liveness.operations + u64::from(config.clients), "{later}");
+    assert_eq!(run(config, ()).trace_hash, outcome.trace_hash);
+}
+
+#[test]
+fn bad_rates_and_too_many_calls_are_refused() {
+    for rate in ["0", "-1", "100001", "1.5", "", "5 then 6", "5 then 6 at 0s", "5 then 6 at 2s then 7 at 1s"]
+    {
+        let error = Config::new(1).set_knob("client.rate", rate).expect_err(rate).to_string();
+        assert!(error.contains("from 1 to 100000"), "{error}");
+    }
+    assert_eq!(open("1000", 1_000).check(), Ok(()));
+    let error = open("1000 then 2000 at 999s", 1_000).check().expect_err("too many").to_string();
+    assert!(error.ends_with("is 1001000; it may be at most 1000000"), "{error}");
+    let mut config = open("5", 1);
+    assert!(config.workload().is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
+    config.set_knob("client.rate", "none").expect("it ends the open loop");
+    assert!(!config.is_open_loop());
+}
+
+/// Follows the outages of a run, and counts how often they begin or end.
+#[derive(Default)]
+struct Changes(Outages, u32);
+
+impl Observer<Ledger> for Changes {
+    fn observe(&mut self, step: &Step<'_, Ledger>, _: Nodes<'_, Ledger>) -> Result<(), Violation> {
+        let before = self.0.is_any();
+        match (&step.what, step.place) {
+            (What::Fault { what }, _) => self.0.announce(what),
+            (What::Booted { .. }, Place::Node(node)) => self.0.set_up(node, true),
+            (What::Crashed { .. }, Place::Node(node)) => self.0.set_up(node, false),
+            _ => {}
+        }
+        self.1 += u32::from(before != self.0.is_any());
+        Ok(())
+    }
+}
+
+/// `Outages` reads the words of announcements, so this test notices when they change.
+#[test]
+fn every_lasting_fault_begins_and_ends_an_outage() {
+    use Fault::{ClockStrobe, Clog, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode};
+    for fault in [Clog, ClockStrobe, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode] {
+        let mut config = open("10", 5);
+        config.set_knob(&format!("nemesis.{fault}"), "every 1s for 500ms").expect("it is a schedule");
+        config.liveness.operations = 0;
+        let mut changes = Changes::default();
+        run(config, &mut changes);
+        assert!(changes.1 >= 4, "{fault}: {} changes", changes.1);
+    }
+}
