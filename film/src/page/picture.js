@@ -415,7 +415,7 @@ export class Picture {
       pen.clearRect(0, this.y(lane) - 9, MARGIN - 1, 18);
       pen.font = `${isHere ? 'bold ' : ''}13px system-ui, sans-serif`;
       pen.fillStyle = colors.ink;
-      pen.fillText(`${isHere ? '▸ ' : ''}${film.lanes[lane]}${lane < film.nodes ? '' : ' client'}`, 4, this.y(lane));
+      pen.fillText(`${isHere ? '▸ ' : ''}${film.lanes[lane]}${lane < film.nodes || film.lanes[lane].length > 3 ? '' : ' client'}`, 4, this.y(lane));
     }
   }
 

@@ -1,7 +1,7 @@
 //! Judges what clients see while the run goes on. The run ends at the first answer that no order of the calls explains.
 use synod_linearizability::{Monitor, Operation};
 use synod_protocol::{Answer, Caller, ClientId, Node, Nodes, Observer, Step, Time, Violation, What};
-use synod_simulator::ClientCall;
+use synod_simulator::{ClientCall, Config};
 
 use crate::promise::{Interpreter, Kind, Promise};
 
@@ -19,13 +19,16 @@ pub(crate) struct Clients<N: Node> {
 const STEPS: u64 = 20_000;
 
 /// A call that was given up may take effect after any later answer, so that each of them makes all later answers harder to judge. After so
-/// many the rest is left to the check at the end, which sees the whole history and needs a moment for it. The same holds once so many
-/// calls are open at a time, as under open-loop load.
+/// many the rest is left to the check at the end, which sees the whole history and needs a moment for it.
 const MOST_GIVEN_UP: u32 = 500;
 
 impl<N: Node> Clients<N> {
-    /// `None`: the promise is not one that can be judged on the way.
-    pub(crate) fn of(promise: Promise<N>) -> Option<Self> {
+    /// `None`: the promise or the run is not one that can be judged on the way.
+    pub(crate) fn of(promise: Promise<N>, config: &Config) -> Option<Self> {
+        // Under open-loop load hundreds of calls overlap, and a search after every answer would take minutes.
+        if config.is_open_loop() {
+            return None;
+        }
         // A promise may leave the data type open. Then only all operations together show the type, and they are judged at the end.
         let Kind::Objects { data_type: Some(data_type), operation } = promise.0 else { return None };
         // A run goes on after an expected anomaly.
@@ -99,7 +102,7 @@ fn refused(error: synod_linearizability::HistoryError) -> Violation {
 
 impl<N: Node> Observer<N> for Clients<N> {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
-        if self.given_up >= MOST_GIVEN_UP || self.open.len() >= MOST_GIVEN_UP as usize {
+        if self.given_up >= MOST_GIVEN_UP {
             return Ok(());
         }
         match &step.what {

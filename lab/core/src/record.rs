@@ -146,7 +146,7 @@ impl Pass<'_> {
             error: None,
         };
         // The first run may have ended because one of these observers found a violation. Then they have to end this run, too.
-        let judges = self.is_violated.then(|| (watch::<A>(), Clients::of(A::promise())));
+        let judges = self.is_violated.then(|| (watch::<A>(), Clients::of(A::promise(), self.config)));
         let observers = RefCell::new((recorder, judges));
         let outcome = simulation::<A>(self.config, typed::<A>(self.node), &observers)?.run();
         let Recorder { writer, teller, error, steps, .. } = observers.into_inner().0;

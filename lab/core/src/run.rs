@@ -136,7 +136,7 @@ pub fn run<A: Simulated>(
 ) -> Result<Run, RunError> {
     let observers = RefCell::new((
         (Storyteller::new(A::summary(), everything), Counting::new(A::sometimes())),
-        (Counter::new(config, A::count, A::takes_effect), (watch::<A>(), Clients::of(A::promise()))),
+        (Counter::new(config, A::count, A::takes_effect), (watch::<A>(), Clients::of(A::promise(), config))),
     ));
     let mut simulation = simulation::<A>(config, typed::<A>(node), &observers)?;
     let mut events = 0u64;

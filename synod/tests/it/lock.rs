@@ -219,3 +219,12 @@ fn faults_have_a_row_of_their_own() {
     assert_eq!(lines.len(), 2, "{lines:?}");
     assert!(lines[1].contains("·           ·") && lines[1].contains(" the clock of n2 jumps"), "{lines:?}");
 }
+
+#[test]
+fn clients_that_ask_in_order_refuse_an_open_loop() {
+    let mut config = synod::simulator::Config::new(1);
+    config.set_knob("client.rate", "10").expect("it is a rate");
+    let subject = Subject::of::<Locks<false, false>>();
+    let error = (subject.run)(&config, &(subject.node)(&config)).expect_err("it is refused").to_string();
+    assert!(error.ends_with("leave client.rate out"), "{error}");
+}

@@ -57,7 +57,16 @@ pub fn simulation_of<'a, A: Simulated>(
     load: Load<A::Node>,
     observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
 ) -> Result<SimulationOf<'a, A>, ConfigError> {
+    if A::ASKS_IN_ORDER {
+        refuse_open_loop(config)?;
+    }
     Ok(described::<A>(Simulation::new(config.clone(), node, load, observer)?))
+}
+
+/// In an open loop a client may never call again, so that a lock which it holds would look like a failure of the algorithm.
+fn refuse_open_loop(config: &Config) -> Result<(), ConfigError> {
+    let why = "its clients ask in order (ASKS_IN_ORDER), and an open loop may drop a client after any call; leave client.rate out";
+    if config.is_open_loop() { Err(ConfigError::Nodes(why.to_owned())) } else { Ok(()) }
 }
 
 /// Runs a configuration under the algorithm's invariants and one more observer.
@@ -70,7 +79,7 @@ pub fn simulate<A: Simulated>(
     observer: &mut dyn Observer<A::Node>,
 ) -> Result<Outcome<A::Node>, ConfigError> {
     let counting = Counting::new(A::sometimes());
-    let observers = RefCell::new((observer, (counting, (watch::<A>(), Clients::of(A::promise())))));
+    let observers = RefCell::new((observer, (counting, (watch::<A>(), Clients::of(A::promise(), config)))));
     let outcome = simulation::<A>(config, node, &observers)?.run();
     let (_, (counting, _)) = observers.into_inner();
     Ok(Outcome { sometimes: counting.tally, ..outcome })
