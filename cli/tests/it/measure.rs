@@ -65,3 +65,50 @@ fn nonsense_is_refused_with_its_remedy() {
         assert!(stderr(&output).contains(said), "{words}: {}", stderr(&output));
     }
 }
+
+/// All nodes are paused in the seconds 2 and 3 of six.
+const OUTAGE: &str = r#"name = "an outage"
+config = { nodes = 3, safety = "6s", client.rate = 30 }
+[[rule]]
+at = "2s"
+pick = [{ do = "pause", who = "all", lasts = "2s" }]
+"#;
+
+#[test]
+fn over_time_calls_go_on_arriving_while_none_is_answered() {
+    let here = folder("measured-over-time");
+    fs::write(here.join("outage.toml"), OUTAGE).expect("the folder is there");
+    let printed = |more: &str| {
+        let output =
+            synod(&here, &format!("measure raft --over time --scenario outage.toml --seeds 0..2 {more}"));
+        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+        stdout(&output)
+    };
+    let json: Value = serde_json::from_str(&printed("--format json")).expect("JSON");
+    let number =
+        |second: usize, name: &str| json["rows"][second]["numbers"][name].as_f64().expect("a number");
+    assert_eq!([0, 1, 2, 3, 4, 5].map(|second| number(second, "faults")), [0.0, 0.0, 1.0, 1.0, 0.0, 0.0]);
+    assert!((18.0..42.0).contains(&number(3, "offered")) && number(3, "answers") == 0.0, "{json}");
+    assert!(number(3, "attempts") > 2.0 * number(3, "offered") && number(4, "answers") > 60.0, "{json}");
+    let csv = printed("--format csv --columns answers --jobs 2");
+    assert!(
+        csv.starts_with("second,answers,faults\n") && csv.contains("\n3,0,1\n") && csv.lines().count() == 7,
+        "{csv}"
+    );
+    let svg = printed("--format svg");
+    assert!(svg.contains(">attempts<") && svg.matches("class=\"fault\"").count() == 1, "{svg}");
+}
+
+#[test]
+fn a_run_under_open_loop_load_draws_its_counts_in_the_terminal_and_in_the_film() {
+    let here = folder("run-over-time");
+    fs::write(here.join("outage.toml"), OUTAGE).expect("the folder is there");
+    let said =
+        stdout(&synod(&here, "run raft --seed 1 --scenario outage.toml --files none --html film.html"));
+    assert!(said.contains("\n answers  ") && said.contains("\n  faults    ░░\n"), "{said}");
+    let page = fs::read_to_string(here.join("film.html")).expect("the film was written");
+    assert!(
+        page.contains("<template id=\"chart\" data-leads=\"true\"><svg")
+            && page.contains("data-seconds=\"6\"")
+    );
+}
