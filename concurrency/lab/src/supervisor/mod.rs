@@ -1,0 +1,168 @@
+//! A supervision tree. The algorithm is the crate `synod-concurrency`; this module connects it to the lab.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `workload.rs` | the random trees of a sweep, and the crashes that clients ask for |
+//! | `situations.rs` | the coverage goals of a sweep and of the model checker |
+//! | `words.rs` | events, signals and processes in stories and films |
+//! | `spans.rs` | one trace in Jaeger for each restart |
+//! | `scopes.rs` | the trees that the model checker explores |
+//! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
+use synod_concurrency::{Config, Packet, Pid, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
+use synod_protocol::{Algorithm, ClientId, Effect, Note};
+use synod_simulator::{Disagreement, Draws, Fault, KnobError, Sometimes, Tolerance};
+use synod_telemetry::Narrator;
+
+use crate::{
+    Invariants, Simulated, Usual,
+    film::{Captions, Described, Holds, Look, Roles},
+    load::{Load, Words},
+};
+
+mod workload;
+mod situations;
+mod words;
+mod spans;
+mod scopes;
+mod conform;
+
+/// The supervision tree, as tests and the list of algorithms name it.
+#[derive(Debug)]
+pub struct Supervisor;
+
+impl Algorithm for Supervisor {
+    type Node = Process;
+
+    const NAME: &'static str = "supervisor";
+
+    const LEAST_NODES: u32 = 2;
+
+    /// A binary tree with OTP's defaults, in which n1, n2 and n3 have one strategy each.
+    fn config(nodes: u32) -> Config {
+        let mut config = Config::with_parents(&(2..=nodes).map(|id| id / 2).collect::<Vec<_>>());
+        for (spec, strategy) in config.tree.values_mut().zip(workload::STRATEGIES) {
+            spec.strategy = strategy;
+        }
+        config
+    }
+
+    /// A parent has a lower number than its children, so the first places of a tree are a tree.
+    fn resized(config: &Config, nodes: u32) -> Config {
+        let mut resized = Self::config(nodes);
+        resized.tree.values_mut().zip(config.tree.values()).for_each(|(spec, kept)| *spec = *kept);
+        resized
+    }
+
+    fn validate(config: &Config, nodes: u32) -> Result<(), String> {
+        config.validate(nodes)
+    }
+}
+
+impl Simulated for Supervisor {
+    fn request(_: ClientId, _: u64, draws: &mut Draws) -> Request {
+        workload::request(workload::PLACES, draws)
+    }
+
+    fn load(words: &Words) -> Result<Load<Process>, KnobError> {
+        workload::load(words)
+    }
+
+    fn drawn_load(nodes: u32, _: &mut Draws) -> Words {
+        Words::from([("places".to_owned(), nodes.to_string())])
+    }
+
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+        workload::tree(nodes, draws)
+    }
+
+    fn invariants() -> Box<dyn Invariants<Process>> {
+        Box::new(Watch::default())
+    }
+
+    fn properties(_: &Config) -> &'static [&'static str] {
+        Watch::PROPERTIES
+    }
+
+    fn disagreement() -> Option<Disagreement<Process>> {
+        Some(|nodes| at_rest(&nodes.iter().map(|(_, process)| process).collect::<Vec<_>>()).err())
+    }
+
+    /// A tree lives in one VM, where signals may be late and are never lost. Clients crash its processes.
+    const FAULTS: &'static [Fault] = &[
+        Fault::Duplication,
+        Fault::Delay,
+        Fault::Clock,
+        Fault::Pause,
+        Fault::SlowNode,
+        Fault::ClockJump,
+        Fault::ClockStrobe,
+        Fault::Clog,
+    ];
+
+    fn tolerance(nodes: u32) -> Tolerance {
+        Tolerance { needed: Some(nodes), ..Tolerance::default() }
+    }
+
+    fn sometimes() -> Box<dyn Sometimes<Process>> {
+        Box::new(situations::Situations)
+    }
+
+    const KINDS: &'static [&'static str] = &["Start", "Started", "AlreadyStarted", "Exit", "Kill"];
+
+    fn label(packet: &Packet) -> String {
+        words::label(packet)
+    }
+
+    fn describe(event: &ProcessEvent) -> Note {
+        words::describe(event)
+    }
+
+    fn ask(request: &Request) -> String {
+        workload::written(request)
+    }
+
+    fn say(found: &Option<Pid>) -> String {
+        found.map_or("no process".to_owned(), |pid| format!("found {pid}"))
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
+        workload::read(text).ok_or_else(|| "crash, finish n3, start n1, whereis n2".to_owned())
+    }
+
+    fn captions() -> Option<Box<dyn Captions<Process>>> {
+        Some(Box::new(Described::<Process> {
+            request: |request| Some(Self::ask(request)),
+            response: |found| Some(Self::say(found)),
+            message: |packet| Some((words::label(packet), Look::Plain)),
+            opens_lecture: |step| {
+                let is_it = |effect: &Effect<Process>| {
+                    matches!(
+                        effect,
+                        Effect::Event(ProcessEvent::Restarts { strategy: Strategy::OneForAll, .. })
+                    )
+                };
+                step.what.effects().iter().any(is_it)
+            },
+            ..Described::by(Self::describe)
+        }))
+    }
+
+    fn roles() -> Option<Box<dyn Roles<Process>>> {
+        Some(Box::new(words::role))
+    }
+
+    fn holds() -> Option<Box<dyn Holds<Process>>> {
+        Some(Box::new(words::rows))
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
+
+    fn narrator() -> Box<dyn Narrator<Process>> {
+        Box::new(spans::Restarts::default())
+    }
+
+    /// Crashes are rare enough that the default intensity absorbs most of them.
+    fn usual() -> Usual {
+        Usual { nodes: workload::PLACES, clients: 2, operations: 24, ..Usual::default() }
+    }
+}
