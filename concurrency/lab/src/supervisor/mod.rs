@@ -88,6 +88,7 @@ impl Simulated for Supervisor {
     }
 
     /// A tree lives in one VM, where signals may be late and are never lost. Clients crash its processes.
+    /// Limited bandwidth is left out, because a full queue loses messages.
     const FAULTS: &'static [Fault] = &[
         Fault::Duplication,
         Fault::Delay,
