@@ -1,0 +1,97 @@
+//! The questions about a net's behaviour, and which method answers each.
+use crate::{Condition, GoesOn, Net, coverability, liveness, search};
+
+/// What is known about a net. Every verdict is exact, and one that the work did not reach is `None` or `Unknown`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Analysis {
+    pub end: End,
+    /// The markings that were found: all reachable ones if the end is [`End::Complete`].
+    pub markings: u64,
+    /// The pairs of an explored marking and a transition that it enables.
+    pub firings: u64,
+    /// The most tokens in one of the explored markings.
+    pub most_tokens: u64,
+    /// The explored markings that enable no transition.
+    pub deadlocks: u64,
+    pub deadlock: Reachability,
+    /// One answer for each condition.
+    pub conditions: Vec<Reachability>,
+    /// One bound for each place.
+    pub bounds: Vec<Bound>,
+    /// The proof that the net is unbounded.
+    pub pump: Option<Pump>,
+    /// The transitions that can never fire.
+    pub dead_transitions: Option<Vec<usize>>,
+    /// Whether every transition can fire again, sooner or later, from every reachable marking.
+    pub is_live: Option<bool>,
+    /// For a net that is not live: a transition, and a firing sequence after which it never fires.
+    pub dies: Option<(usize, Witness)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum End {
+    /// All reachable markings were explored.
+    Complete,
+    /// The net is unbounded, and its coverability graph was built.
+    Covered,
+    /// The caller stopped the work.
+    Stopped,
+    /// A place got 2³² tokens, or the search found 2³¹ markings.
+    Overflow,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reachability {
+    /// The witness is a shortest one. There is none if only the coverability graph shows the marking.
+    Reachable(Option<Witness>),
+    Unreachable,
+    Unknown,
+}
+
+/// A firing sequence from the initial marking, and the marking that it reaches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Witness {
+    pub firings: Vec<usize>,
+    pub marking: Vec<u64>,
+}
+
+/// The most tokens that a place can hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bound {
+    Exactly(u64),
+    AtLeast(u64),
+    Unbounded,
+}
+
+/// After `prefix`, `cycle` can fire for ever. Each round adds tokens to `places`, and leaves no place with fewer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pump {
+    pub prefix: Vec<usize>,
+    pub cycle: Vec<usize>,
+    pub places: Vec<usize>,
+}
+
+/// Explores the markings breadth first, and builds the coverability graph if the net turns out to be unbounded.
+pub fn analyse(net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -> Analysis {
+    let (mut analysis, graph) = search::search(net, conditions, goes_on);
+    if analysis.end == End::Covered {
+        coverability::decide(net, conditions, &mut analysis, goes_on);
+    }
+    let dead = analysis.dead_transitions.as_ref().and_then(|dead| dead.first());
+    analysis.dies = match (dead, &analysis.deadlock) {
+        (Some(dead), _) => Some((*dead, Witness { firings: Vec::new(), marking: net.initial_marking() })),
+        (_, Reachability::Reachable(Some(witness))) if !net.transitions.is_empty() => {
+            Some((0, witness.clone()))
+        }
+        _ => None,
+    };
+    if analysis.dies.is_none() && analysis.end == End::Complete {
+        match liveness::dying_transition(net, &graph, goes_on) {
+            Ok(dies) => analysis.dies = dies,
+            Err(end) => analysis.end = end,
+        }
+    }
+    let is_known = analysis.dies.is_some() || analysis.end == End::Complete;
+    analysis.is_live = is_known.then_some(analysis.dies.is_none());
+    analysis
+}

@@ -1,0 +1,96 @@
+//! A net, and the firing rule. A marking is a slice with the number of tokens in each place.
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Net {
+    pub name: String,
+    pub places: Vec<Place>,
+    pub transitions: Vec<Transition>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Place {
+    pub name: String,
+    /// The tokens of the initial marking.
+    pub tokens: u32,
+    /// The position in the file's drawing.
+    pub position: Option<(f64, f64)>,
+}
+
+/// A transition has at most one input arc and one output arc for each place.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Transition {
+    pub name: String,
+    pub inputs: Vec<Arc>,
+    pub outputs: Vec<Arc>,
+    /// The position in the file's drawing.
+    pub position: Option<(f64, f64)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Arc {
+    /// An index into [`Net::places`].
+    pub place: usize,
+    pub weight: u32,
+}
+
+impl Net {
+    pub fn new(name: &str) -> Net {
+        Net { name: name.to_owned(), ..Net::default() }
+    }
+
+    /// Adds a place, and returns its index.
+    pub fn place(&mut self, name: &str, tokens: u32) -> usize {
+        self.places.push(Place { name: name.to_owned(), tokens, position: None });
+        self.places.len() - 1
+    }
+
+    /// Adds a transition. A place that is listed twice gets an arc of weight two.
+    pub fn transition(&mut self, name: &str, inputs: &[usize], outputs: &[usize]) {
+        let arcs = |places: &[usize]| {
+            let mut arcs: Vec<Arc> = Vec::new();
+            for &place in places {
+                match arcs.iter_mut().find(|arc| arc.place == place) {
+                    Some(arc) => arc.weight += 1,
+                    None => arcs.push(Arc { place, weight: 1 }),
+                }
+            }
+            arcs
+        };
+        let (inputs, outputs) = (arcs(inputs), arcs(outputs));
+        self.transitions.push(Transition { name: name.to_owned(), inputs, outputs, position: None });
+    }
+
+    pub fn initial_marking(&self) -> Vec<u64> {
+        self.places.iter().map(|place| place.tokens.into()).collect()
+    }
+}
+
+impl Transition {
+    #[inline]
+    pub fn is_enabled(&self, marking: &[u64]) -> bool {
+        self.inputs.iter().all(|arc| marking[arc.place] >= u64::from(arc.weight))
+    }
+
+    /// Fires the transition if it is enabled, and says whether it was.
+    pub fn fire(&self, marking: &mut [u64]) -> bool {
+        let is_enabled = self.is_enabled(marking);
+        if is_enabled {
+            self.inputs.iter().for_each(|arc| marking[arc.place] -= u64::from(arc.weight));
+            self.outputs.iter().for_each(|arc| marking[arc.place] += u64::from(arc.weight));
+        }
+        is_enabled
+    }
+
+    /// The places whose tokens a firing changes, each with the change: a column of the incidence matrix.
+    pub fn effect(&self) -> Vec<(usize, i64)> {
+        let mut effect: Vec<_> = self.inputs.iter().map(|arc| (arc.place, -i64::from(arc.weight))).collect();
+        for arc in &self.outputs {
+            match self.inputs.iter().position(|input| input.place == arc.place) {
+                Some(at) => effect[at].1 += i64::from(arc.weight),
+                None => effect.push((arc.place, arc.weight.into())),
+            }
+        }
+        effect.retain(|(_, change)| *change != 0);
+        effect
+    }
+}

@@ -1,0 +1,321 @@
+//! Reads and writes PNML (ISO/IEC 15909-2), in the grammar `ptnet`.
+//!
+//! The reader refuses every element and attribute that it does not know. An extension such as a capacity or a priority changes the
+//! firing rule, so a reader that skipped it would give verdicts about another net.
+use std::collections::HashMap;
+
+use roxmltree::{Document, Node};
+
+use crate::{Arc, Net, Place, ReadError, Transition};
+
+/// The last part of the `type` of a place/transition net: in the standard, in ProM and PM4Py, and in WoPeD.
+const TYPES: [&str; 3] = ["ptnet", "pnmlcoremodel", "ptNetb"];
+
+/// These elements never change the behaviour of a net. `finalmarkings` is ProM's.
+const IGNORED: [&str; 4] = ["name", "graphics", "toolspecific", "finalmarkings"];
+
+/// Parts of the names of types, elements and attributes, by the kind of net that has them.
+const REFUSED: [(&str, &[&str]); 2] = [
+    ("coloured", &["symmetric", "highlevel", "hlpng", "hlin", "colo", "declaration", "condition"]),
+    ("timed", &["time", "delay", "interval", "rate", "stochastic", "transport", "tpn"]),
+];
+
+/// The XML reader recurses into elements, so it needs a limit on their depth.
+const MOST_DEPTH: usize = 100;
+
+impl Net {
+    /// Reads a PNML document with one place/transition net. Places and transitions get their `<name>` if all these names differ,
+    /// and otherwise their `id`.
+    ///
+    /// # Errors
+    /// The text is no such document. The error names a coloured or timed net as such.
+    pub fn from_pnml(text: &str) -> Result<Net, ReadError> {
+        check_depth(text)?;
+        let document = Document::parse(text).map_err(|error| {
+            use roxmltree::Error::{UnclosedRootNode, UnexpectedEndOfStream};
+            let is_cut = matches!(error, UnclosedRootNode | UnexpectedEndOfStream);
+            let line = if is_cut { text.lines().count().max(1) } else { error.pos().row as usize };
+            ReadError { line, message: format!("this is not well-formed XML: {error}") }
+        })?;
+        let root = document.root_element();
+        let mut nets = root.children().filter(|node| tag(*node) == "net");
+        let Some(net) = nets.next().filter(|_| tag(root) == "pnml") else {
+            return Err(error(root, "this is not PNML: it has no <net> within <pnml>".into()));
+        };
+        if let Some(second) = nets.next() {
+            return Err(error(second, "the file has a second net; give each net a file of its own".into()));
+        }
+        let kind = attribute(net, "type")?;
+        let kind = kind.trim_end_matches('/').rsplit('/').next().unwrap_or(kind);
+        if !TYPES.contains(&kind) {
+            return Err(refusal(net, kind, &format!("the net type `{kind}`")));
+        }
+        let name = name_of(net).or(net.attribute("id")).unwrap_or("net");
+        let mut reader = Reader { net: Net::new(name), ..Reader::default() };
+        reader.page(net)?;
+        if reader.net.places.is_empty() && reader.net.transitions.is_empty() {
+            return Err(error(net, "the net has no <place> and no <transition>".into()));
+        }
+        for arc in std::mem::take(&mut reader.arcs) {
+            reader.arc(arc)?;
+        }
+        Ok(reader.named())
+    }
+
+    /// Writes the net as PNML, without positions.
+    pub fn to_pnml(&self) -> String {
+        const GRAMMAR: &str = "http://www.pnml.org/version-2009/grammar";
+        let label = |tag: &str, text: &str| format!("<{tag}><text>{}</text></{tag}>", escaped(text));
+        let number = |tag: &str, number: u32, default: u32| {
+            if number == default { String::new() } else { label(tag, &number.to_string()) }
+        };
+        let mut text = format!(
+            "<?xml version=\"1.0\"?>\n<pnml xmlns=\"{GRAMMAR}/pnml\">\n<net id=\"net\" type=\"{GRAMMAR}/ptnet\">\n{}\n<page id=\"page\">\n",
+            label("name", &self.name)
+        );
+        for (p, place) in self.places.iter().enumerate() {
+            let (name, tokens) = (label("name", &place.name), number("initialMarking", place.tokens, 0));
+            text += &format!("<place id=\"p{p}\">{name}{tokens}</place>\n");
+        }
+        for (t, transition) in self.transitions.iter().enumerate() {
+            text += &format!("<transition id=\"t{t}\">{}</transition>\n", label("name", &transition.name));
+            for (arcs, is_input) in [(&transition.inputs, true), (&transition.outputs, false)] {
+                for arc in arcs {
+                    let (p, t) = (format!("p{}", arc.place), format!("t{t}"));
+                    let (from, to) = if is_input { (p, t) } else { (t, p) };
+                    let weight = number("inscription", arc.weight, 1);
+                    text += &format!(
+                        "  <arc id=\"{from}{to}\" source=\"{from}\" target=\"{to}\">{weight}</arc>\n"
+                    );
+                }
+            }
+        }
+        text + "</page>\n</net>\n</pnml>\n"
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Named<'a> {
+    Place(usize),
+    Transition(usize),
+    /// A node that stands for a node of another page.
+    Reference(&'a str),
+}
+
+#[derive(Default)]
+struct Reader<'a> {
+    net: Net,
+    ids: HashMap<&'a str, Named<'a>>,
+    /// The `<name>` of each place and transition that has one.
+    names: Vec<(&'a str, Named<'a>)>,
+    /// An arc may come before its ends, so arcs are read last.
+    arcs: Vec<Node<'a, 'a>>,
+}
+
+impl<'a> Reader<'a> {
+    fn page(&mut self, page: Node<'a, 'a>) -> Result<(), ReadError> {
+        for node in page.children().filter(Node::is_element) {
+            match tag(node) {
+                "page" => self.page(node)?,
+                "arc" => self.arcs.push(node),
+                "place" | "transition" | "referencePlace" | "referenceTransition" => self.node(node)?,
+                other if IGNORED.contains(&other) => {}
+                other => return Err(refusal(node, other, &format!("<{other}>"))),
+            }
+        }
+        Ok(())
+    }
+
+    fn node(&mut self, node: Node<'a, 'a>) -> Result<(), ReadError> {
+        let id = attribute(node, "id")?;
+        let (name, position) = (id.to_owned(), position_of(node));
+        let named = match tag(node) {
+            "place" => {
+                has_only(node, &["id", "initialMarking"])?;
+                let tokens = number(node, "initialMarking", 0)?;
+                self.net.places.push(Place { name, tokens, position });
+                Named::Place(self.net.places.len() - 1)
+            }
+            "transition" => {
+                has_only(node, &["id"])?;
+                self.net.transitions.push(Transition { name, inputs: vec![], outputs: vec![], position });
+                Named::Transition(self.net.transitions.len() - 1)
+            }
+            _ => {
+                has_only(node, &["id", "ref"])?;
+                Named::Reference(attribute(node, "ref")?)
+            }
+        };
+        self.names.extend(name_of(node).map(|name| (name, named)));
+        match self.ids.insert(id, named) {
+            Some(_) => Err(error(node, format!("the id `{id}` is used twice"))),
+            None => Ok(()),
+        }
+    }
+
+    fn arc(&mut self, arc: Node<'a, 'a>) -> Result<(), ReadError> {
+        let labels = arc.children().filter(|node| ["type", "arctype"].contains(&tag(*node)));
+        let kinds = labels.map(|label| label.attribute("value").or(text_of(label)).unwrap_or("unnamed"));
+        if let Some(kind) = kinds.chain(arc.attribute("type")).find(|kind| *kind != "normal") {
+            return Err(refusal(arc, kind, &format!("an arc of the type `{kind}`")));
+        }
+        has_only(arc, &["id", "source", "target", "type", "arctype", "inscription"])?;
+        let weight = number(arc, "inscription", 1)?;
+        let (place, arcs) = match (self.end(arc, "source")?, self.end(arc, "target")?) {
+            (Named::Place(place), Named::Transition(t)) => (place, &mut self.net.transitions[t].inputs),
+            (Named::Transition(t), Named::Place(place)) => (place, &mut self.net.transitions[t].outputs),
+            _ => return Err(error(arc, "an arc must join a place and a transition".into())),
+        };
+        match arcs.iter_mut().find(|parallel| parallel.place == place) {
+            Some(parallel) => {
+                let too_heavy = || error(arc, format!("parallel arcs weigh more than {}", u32::MAX));
+                parallel.weight = parallel.weight.checked_add(weight).ok_or_else(too_heavy)?;
+            }
+            None => arcs.push(Arc { place, weight }),
+        }
+        Ok(())
+    }
+
+    fn end(&self, arc: Node<'a, 'a>, end: &str) -> Result<Named<'a>, ReadError> {
+        let mut id = attribute(arc, end)?;
+        for _ in 0..MOST_DEPTH {
+            match self.ids.get(id) {
+                Some(Named::Reference(other)) => id = other,
+                Some(named) => return Ok(*named),
+                None => return Err(error(arc, format!("the arc's {end} `{id}` is no place or transition"))),
+            }
+        }
+        Err(error(arc, format!("the references from the arc's {end} form a cycle")))
+    }
+
+    fn named(mut self) -> Net {
+        let (mut places, mut transitions) = (HashMap::new(), HashMap::new());
+        for (name, named) in self.names {
+            match named {
+                Named::Place(_) => places.insert(name, named),
+                Named::Transition(_) => transitions.insert(name, named),
+                Named::Reference(_) => None,
+            };
+        }
+        for (names, all) in [(places, self.net.places.len()), (transitions, self.net.transitions.len())] {
+            for (name, named) in names.iter().filter(|_| names.len() == all) {
+                match *named {
+                    Named::Place(p) => self.net.places[p].name = (*name).to_owned(),
+                    Named::Transition(t) => self.net.transitions[t].name = (*name).to_owned(),
+                    Named::Reference(_) => {}
+                }
+            }
+        }
+        self.net
+    }
+}
+
+fn check_depth(text: &str) -> Result<(), ReadError> {
+    let (mut depth, mut rest) = (0usize, text);
+    while let Some((_, inside)) = rest.split_once('<') {
+        let ends = [("!--", "-->"), ("![CDATA[", "]]>"), ("?", "?>")];
+        if let Some((_, end)) = ends.iter().find(|(start, _)| inside.starts_with(start)) {
+            rest = inside.split_once(end).map_or("", |(_, after)| after);
+            continue;
+        }
+        // A `>` within quotes does not end the tag.
+        let mut quote = None;
+        let end = inside.bytes().position(|byte| {
+            if quote == Some(byte) || quote.is_none() && b"\"'".contains(&byte) {
+                quote = quote.xor(Some(byte));
+            }
+            byte == b'>' && quote.is_none()
+        });
+        let tag;
+        (tag, rest) = inside.split_at(end.unwrap_or(inside.len()));
+        depth = if tag.starts_with('/') {
+            depth.saturating_sub(1)
+        } else {
+            depth + usize::from(!tag.ends_with('/'))
+        };
+        if depth > MOST_DEPTH {
+            let line = text[..text.len() - rest.len()].lines().count();
+            return Err(ReadError {
+                line,
+                message: format!("elements are nested more than {MOST_DEPTH} deep"),
+            });
+        }
+    }
+    Ok(())
+}
+
+fn has_only(node: Node<'_, '_>, known: &[&str]) -> Result<(), ReadError> {
+    for child in node.children().filter(Node::is_element) {
+        let name = tag(child);
+        if !known.contains(&name) && !IGNORED.contains(&name) {
+            return Err(refusal(child, name, &format!("<{name}>")));
+        }
+    }
+    // The reader takes these two only as elements, so it would miss their values as attributes.
+    let is_known = |name: &str| known.contains(&name) && !["initialMarking", "inscription"].contains(&name);
+    match node.attributes().map(|attribute| attribute.name()).find(|name| !is_known(name)) {
+        Some(name) => Err(refusal(node, name, &format!("the attribute `{name}`"))),
+        None => Ok(()),
+    }
+}
+
+fn refusal(node: Node<'_, '_>, name: &str, what: &str) -> ReadError {
+    let name = name.to_lowercase();
+    let message = match REFUSED.iter().find(|(_, parts)| parts.iter().any(|part| name.contains(part))) {
+        Some((kind, _)) => format!("{kind} nets are not supported, and this one has {what}"),
+        None => format!("{what} is not supported"),
+    };
+    error(node, message + "; export a plain place/transition net (the PNML type `ptnet`)")
+}
+
+/// Reads a label with a number. The default is also the least value: no token in a place, and weight 1 for an arc.
+fn number(node: Node<'_, '_>, label: &str, default: u32) -> Result<u32, ReadError> {
+    let mut labels = node.children().filter(|child| tag(*child) == label);
+    let Some(element) = labels.next() else { return Ok(default) };
+    if let Some(second) = labels.next() {
+        return Err(error(second, format!("<{label}> is given twice")));
+    }
+    let text = text_of(element).unwrap_or_default();
+    text.parse().ok().filter(|number| *number >= default).ok_or_else(|| {
+        let most = u32::MAX;
+        error(
+            element,
+            format!("<{label}> needs a <text> with a whole number from {default} to {most}, not `{text}`"),
+        )
+    })
+}
+
+fn position_of(node: Node<'_, '_>) -> Option<(f64, f64)> {
+    let position = child(child(node, "graphics")?, "position")?;
+    let along = |axis| position.attribute(axis)?.parse().ok().filter(|value: &f64| value.abs() < 1e6);
+    Some((along("x")?, along("y")?))
+}
+
+fn name_of<'a>(node: Node<'a, 'a>) -> Option<&'a str> {
+    text_of(child(node, "name")?).filter(|name| !name.is_empty())
+}
+
+/// A comment within `<text>` would split the text in two, so such a label counts as having none.
+fn text_of<'a>(label: Node<'a, 'a>) -> Option<&'a str> {
+    child(label, "text").filter(|text| text.children().count() == 1)?.text().map(str::trim)
+}
+
+fn child<'a>(node: Node<'a, 'a>, name: &str) -> Option<Node<'a, 'a>> {
+    node.children().find(|child| tag(*child) == name)
+}
+
+fn attribute<'a>(node: Node<'a, 'a>, name: &str) -> Result<&'a str, ReadError> {
+    node.attribute(name).ok_or_else(|| error(node, format!("<{}> needs the attribute `{name}`", tag(node))))
+}
+
+fn tag<'a>(node: Node<'a, 'a>) -> &'a str {
+    node.tag_name().name()
+}
+
+fn error(node: Node<'_, '_>, message: String) -> ReadError {
+    ReadError { line: node.document().text_pos_at(node.range().start).row as usize, message }
+}
+
+pub(crate) fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}

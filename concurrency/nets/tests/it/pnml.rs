@@ -1,0 +1,93 @@
+//! Reading, writing and drawing.
+use synod_nets::{Arc, Net, models};
+
+/// A document whose page has this content, from line 3 on.
+fn document(kind: &str, page: &str) -> String {
+    format!(
+        "<pnml><net id='n' type='http://www.pnml.org/version-2009/grammar/{kind}'>\n<page id='g'><place id='p'/><transition id='t'/>\n{page}</page></net></pnml>"
+    )
+}
+
+#[test]
+fn a_written_net_is_read_back() {
+    let mut net = models::kanban(5);
+    net.transition("a < b & c", &[0, 0, 1], &[2]);
+    assert_eq!(Net::from_pnml(&net.to_pnml()), Ok(net));
+}
+
+#[test]
+fn pages_references_and_parallel_arcs_are_flattened() {
+    let page = "<arc id='a' source='r' target='t'><inscription><graphics/><text> 2 </text></inscription></arc>
+        <page id='h'><referencePlace id='r' ref='p'/><toolspecific tool='x'><place id='p'/></toolspecific></page>
+        <arc id='b' source='p' target='t'><arctype><text>normal</text></arctype></arc>";
+    let net = Net::from_pnml(&document("ptnet", page)).unwrap();
+    assert_eq!((net.places.len(), &*net.transitions[0].inputs), (1, &[Arc { place: 0, weight: 3 }][..]));
+}
+
+#[test]
+fn names_that_repeat_give_way_to_ids() {
+    let mut net = Net::new("twins");
+    net.place("same", 0);
+    net.place("same", 0);
+    assert_eq!(Net::from_pnml(&net.to_pnml()).unwrap().places[1].name, "p1");
+}
+
+#[test]
+fn mistakes_and_other_kinds_of_net_are_named_with_their_line() {
+    let refused = |text: &str, line: usize, words: &str| {
+        let error = Net::from_pnml(text).expect_err(text);
+        assert!(error.line == line && error.message.contains(words), "{text}: {error}");
+    };
+    refused(&document("symmetricnet", ""), 1, "coloured nets are not supported");
+    refused(&document("tpn", ""), 1, "timed nets are not supported");
+    refused("<html/>", 1, "not PNML");
+    refused("<pnml>\n<net>\n", 2, "not well-formed");
+    refused(&"<a b='/>'>".repeat(100_000), 1, "nested");
+    let pages = [
+        ("<place id='q'><hlinitialMarking/></place>", "coloured nets"),
+        ("<transition id='u'><delay/></transition>", "timed nets"),
+        ("<arc id='a' source='p' target='t' type='timed'/>", "timed nets"),
+        ("<arc id='a' source='p' target='t'><type value='inhibitor'/></arc>", "`inhibitor` is not supported"),
+        ("<arc id='a' source='p' target='t'><arctype><text>reset</text></arctype></arc>", "`reset`"),
+        ("<place id='q'><capacity><text>1</text></capacity></place>", "<capacity> is not supported"),
+        ("<place id='q' initialMarking='1'/>", "the attribute `initialMarking`"),
+        ("<place id='q'><initialMarking><text>-1</text></initialMarking></place>", "not `-1`"),
+        ("<place id='q'><initialMarking><text>1<!-- -->0</text></initialMarking></place>", "whole number"),
+        ("<place id='q'><initialMarking>1</initialMarking></place>", "needs a <text>"),
+        ("<arc id='a' source='p' target='t'><inscription><text>0</text></inscription></arc>", "from 1"),
+        ("<arc id='a' source='p' target='p'/>", "a place and a transition"),
+        ("<arc id='a' source='p' target='x'/>", "`x` is no place"),
+        ("<referencePlace id='r' ref='r'/><arc id='a' source='r' target='t'/>", "cycle"),
+        ("<place id='t'/>", "used twice"),
+        ("<place/>", "needs the attribute `id`"),
+        ("<place id='q'>", "not well-formed"),
+    ];
+    for (page, words) in pages {
+        refused(&document("ptnet", page), 3, words);
+    }
+}
+
+#[test]
+fn a_drawing_has_every_node_at_a_place_of_its_own() {
+    let mut generated = models::philosophers(3);
+    generated.transition("<alone>", &[], &[]);
+    let with_positions = Net::from_pnml(include_str!("../../models/mutex.pnml")).unwrap();
+    for (net, enabled, arcs) in [(generated, 7, 48), (with_positions, 2, 16)] {
+        let text = net.to_svg(&net.initial_marking());
+        let svg = roxmltree::Document::parse(&text).unwrap();
+        let of_class = |class| svg.descendants().filter(move |node| node.attribute("class") == Some(class));
+        assert_eq!((of_class("node enabled").count(), of_class("arc").count()), (enabled, arcs));
+        assert_eq!(of_class("token").count() as u64, net.initial_marking().iter().sum::<u64>());
+        let labels: std::collections::BTreeSet<_> =
+            of_class("name").map(|it| (it.attribute("x"), it.attribute("y"))).collect();
+        assert_eq!(labels.len(), net.places.len() + net.transitions.len());
+    }
+}
+
+#[test]
+fn the_file_of_two_phase_commit_is_the_net_of_the_replay() {
+    assert_eq!(
+        Net::from_pnml(include_str!("../../models/two-phase-commit.pnml")),
+        Ok(models::two_phase_commit(2))
+    );
+}

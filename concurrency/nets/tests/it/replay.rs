@@ -1,0 +1,68 @@
+//! Short runs of one transaction, which node 1 coordinates and in which nodes 2 and 3 take part.
+use serde_json::{Value, json};
+use synod_nets::{ReadError, Replay, replay};
+
+/// A step in which a node notes an event and writes a record.
+fn noted(node: u64, name: &str, mut fields: Value) -> Value {
+    fields["txn"] = json!({ "client": 4, "number": 7, "run": 1 });
+    let prepare = |to: u64| json!({ "Send": [to, { "body": { "prepare": {} } }] });
+    let effects = json!([{ "Event": { name: fields } }, { "Persist": {} }, prepare(2), prepare(3)]);
+    json!({ "place": { "node": node }, "what": { "handled": { "effects": effects } } })
+}
+
+fn up_to_the_commit() -> Vec<Value> {
+    vec![
+        json!({ "schema": "synod.trace/1", "algorithm": "2pc" }),
+        noted(1, "Began", json!({ "participants": 2 })),
+        noted(2, "Prepared", json!({})),
+        noted(3, "Prepared", json!({})),
+        noted(1, "GotVote", json!({ "from": 2, "yes": true })),
+        noted(1, "GotVote", json!({ "from": 3, "yes": true })),
+        noted(1, "Decided", json!({ "decision": "commit" })),
+    ]
+}
+
+fn replayed(steps: &[Value]) -> Result<Replay, ReadError> {
+    let text: String = steps.iter().map(|step| format!("{step}\n")).collect();
+    replay(&mut text.as_bytes(), &mut |_, _| true)
+}
+
+#[test]
+fn a_commit_without_a_vote_lacks_its_token() {
+    let mut steps = up_to_the_commit();
+    assert_eq!(replayed(&steps), Ok(Replay { transactions: 1, firings: 6, ..Replay::default() }));
+    steps.remove(5);
+    let misfit = replayed(&steps).unwrap().misfit.unwrap();
+    assert_eq!((misfit.line, &*misfit.transaction, &*misfit.transition), (6, "c4.7", "Decided_commit"));
+    assert_eq!(misfit.lacks, ["counted_2"]);
+}
+
+#[test]
+fn an_abort_may_be_presumed_only_if_the_crash_lost_the_commit() {
+    let after_a_crash = |records: u64| {
+        let mut steps = up_to_the_commit();
+        steps.push(json!({ "place": { "node": 1 }, "what": { "crashed": { "records": records } } }));
+        steps.extend([noted(1, "Restarted", json!({})), noted(1, "Presumed", json!({}))]);
+        let replay = replayed(&steps).unwrap();
+        (replay.undone, replay.misfit.map(|misfit| misfit.transition))
+    };
+    assert_eq!(after_a_crash(3), (1, None));
+    assert_eq!(after_a_crash(4), (0, Some("Presumed".into())));
+}
+
+#[test]
+fn a_trace_that_is_not_understood_does_not_fit() {
+    let ended_by = |step: Value| replayed(&[up_to_the_commit(), vec![step]].concat());
+    assert_eq!(ended_by(json!({ "left_out": 5 })).unwrap().unread_from, Some(8));
+    assert_eq!(ended_by(noted(9, "Prepared", json!({}))).unwrap().misfit.unwrap().transition, "Prepared_n9");
+    for step in [noted(2, "PreCommitted", json!({})), noted(1, "GotAck", json!({})), json!("step")] {
+        assert_eq!(ended_by(step).unwrap_err().line, 8);
+    }
+    assert!(replayed(&up_to_the_commit()[..1]).is_err() && replayed(&up_to_the_commit()[1..]).is_err());
+    assert!(
+        replayed(&[json!({ "schema": "synod.trace/1", "algorithm": "raft" })])
+            .unwrap_err()
+            .message
+            .contains("raft")
+    );
+}
