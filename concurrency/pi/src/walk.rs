@@ -1,0 +1,134 @@
+//! Follows the moves of one process: those that the user chooses, or the shortest way to a deadlock.
+use crate::{
+    GoesOn, Process, Program, Stop,
+    semantics::{FRESH, Normal, PRIVATE, Stepper},
+    show::Names,
+    space::Space,
+};
+
+/// A move, and the process after it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// `t`, `a(x)`, `'a<x>`, or `'a<^_1>` for a private name that leaves its scope. `_1`, `_2` and so on are new names.
+    pub label: String,
+    /// For a silent move in which two components communicate, the output.
+    pub message: Option<String>,
+    pub process: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Walk {
+    pub start: String,
+    pub taken: Vec<Step>,
+    /// The moves that are possible afterwards.
+    pub next: Vec<Step>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exploration {
+    pub states: u64,
+    pub transitions: u64,
+    /// The explored states that have no move and are not `0`.
+    pub deadlocks: u64,
+    /// A shortest way to a deadlock.
+    pub deadlock: Option<Walk>,
+    /// Why some states were not explored.
+    pub stop: Option<Stop>,
+}
+
+/// Takes the moves with these indices in [`Walk::next`], one after the other. The walk ends early at an index that does not exist.
+///
+/// # Errors
+/// A state is too large.
+pub fn step(program: &Program, process: Process, choices: &[usize]) -> Result<Walk, Stop> {
+    walk(program, process, &|taken, _| choices.get(taken).copied())
+}
+
+/// Explores all states, breadth first, with an environment that may send and receive on every name that it knows.
+pub fn explore(program: &Program, process: Process, goes_on: GoesOn<'_>) -> Exploration {
+    let mut space = Space::new(program, &[process], goes_on);
+    let (mut transitions, mut deadlocks, mut first) = (0, 0, None);
+    let mut parents = vec![0];
+    let mut stop = space.start(process).err();
+    for state in 0.. {
+        if stop.is_some() || state as usize == space.states.len() {
+            break;
+        }
+        match space.edges(state) {
+            Ok(edges) if edges.is_empty() && !space.states.get(state).is_empty() => {
+                deadlocks += 1;
+                first = first.or(Some(state));
+            }
+            Ok(edges) => transitions += edges.len() as u64,
+            Err(why) => stop = Some(why),
+        }
+        parents.resize(space.states.len(), state);
+    }
+    let deadlock = first.and_then(|last| {
+        let back = std::iter::successors(Some(last), |state| (*state != 0).then(|| parents[*state as usize]));
+        let back: Vec<_> = back.map(|state| space.states.get(state)).collect();
+        let choose = |taken: usize, next: &[(Step, Position)]| {
+            let target = back[back.len().checked_sub(taken + 2)?];
+            next.iter().position(|(_, position)| position.words == **target)
+        };
+        // The search has computed the moves of these states before, so the walk cannot fail.
+        walk(program, process, &choose).ok()
+    });
+    Exploration { states: space.states.len() as u64, transitions, deadlocks, deadlock, stop }
+}
+
+/// A state, with the names under which it is shown.
+struct Position {
+    words: Vec<u32>,
+    names: Names,
+}
+
+/// Gets the number of moves taken and the possible moves, and returns the index of the next one.
+type Choose<'a> = &'a dyn Fn(usize, &[(Step, Position)]) -> Option<usize>;
+
+fn walk(program: &Program, process: Process, choose: Choose<'_>) -> Result<Walk, Stop> {
+    let globals = program.globals_of(&[process]);
+    let mut stepper = Stepper::new(program);
+    let start = stepper.start(process.0)?;
+    let mut at = arrive(program, &Names::default(), &stepper.opened, start);
+    let (start, mut taken) = (at.names.state(program, &at.words), Vec::new());
+    loop {
+        let mut stepper = Stepper::new(program);
+        let mut next: Vec<(Step, Position)> = Vec::new();
+        for found in stepper.moves(&at.words, &globals)? {
+            let mut names = at.names.clone();
+            let label = names.label(program, &found.label);
+            // The message may have a name from a restriction that this move has opened.
+            let mut in_message = names.clone();
+            in_message.private.extend(stepper.opened.iter().map(|variable| (*variable).to_owned()));
+            let message = (!found.message.is_empty()).then(|| in_message.output(program, &found.message));
+            let position = arrive(program, &names, &stepper.opened, found.to);
+            let step = Step { label, message, process: position.names.state(program, &position.words) };
+            if next.last().is_none_or(|(last, _)| *last != step) {
+                next.push((step, position));
+            }
+        }
+        let Some(choice) = choose(taken.len(), &next).filter(|choice| *choice < next.len()) else {
+            return Ok(Walk { start, taken, next: next.into_iter().map(|(step, _)| step).collect() });
+        };
+        let step;
+        (step, at) = next.swap_remove(choice);
+        taken.push(step);
+    }
+}
+
+/// A private name keeps its spelling from state to state. A new one is spelt like its variable, with a number if that is taken.
+fn arrive(program: &Program, before: &Names, opened: &[&str], state: Normal) -> Position {
+    let mut names = Names { private: Vec::new(), ..before.clone() };
+    names.fresh = state.fresh.iter().map(|name| before.fresh[(name - FRESH) as usize].clone()).collect();
+    let old = |name: &u32| before.private.get((name - PRIVATE) as usize);
+    let mut taken: Vec<String> = state.private.iter().filter_map(old).cloned().collect();
+    for name in &state.private {
+        names.private.push(old(name).cloned().unwrap_or_else(|| {
+            let spelt = program.unused(opened[(name - PRIVATE) as usize - before.private.len()], &taken);
+            taken.push(spelt.clone());
+            spelt
+        }));
+    }
+    Position { words: state.words, names }
+}

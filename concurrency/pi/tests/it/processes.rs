@@ -1,0 +1,99 @@
+//! Stepping, deadlocks, limits and syntax.
+use synod_pi::{Exploration, Program, Stop, explore, step};
+
+use crate::bisimilar;
+
+const HANDOVER: &str = include_str!("../../models/handover.pi");
+
+fn explored(agents: &str, process: &str) -> Exploration {
+    let mut program = Program::parse(agents).unwrap();
+    let process = program.process(process).unwrap();
+    explore(&program, process, &mut |states, _| states < 10_000)
+}
+
+#[test]
+fn the_handover_meets_its_specification_and_is_no_plain_buffer() {
+    assert_eq!(bisimilar(HANDOVER, "System", "Spec"), [false, true]);
+    assert_eq!(bisimilar(HANDOVER, "System", "Buffer"), [false, false]);
+    assert_eq!(bisimilar(HANDOVER, "Broken", "Spec"), [false, false]);
+}
+
+#[test]
+fn a_deadlock_is_a_stuck_process_other_than_nil() {
+    assert_eq!(explored(HANDOVER, "a.'b | t").deadlock, None);
+    let found = explored(HANDOVER, "(^x)(a.b.x + c.'x | 0)");
+    let walk = found.deadlock.unwrap();
+    assert_eq!((found.deadlocks, walk.taken.len(), walk.next.len()), (2, 1, 0));
+    assert_eq!([&walk.taken[0].label, &walk.taken[0].process], ["c", "(^x)'x.0"]);
+}
+
+#[test]
+fn states_repeat_up_to_names_and_order() {
+    let agents =
+        "agent New = (^x)'a<x>.x(y).New  agent Pass(c) = (^d)('c<d> | c(e).Pass<e>)  agent Two = a.b.Two";
+    let sizes = ["New", "(^c)Pass<c>", "Two | Two | Two"].map(|process| explored(agents, process).states);
+    assert_eq!(sizes, [2, 1, 4]);
+}
+
+#[test]
+fn a_private_name_keeps_its_spelling_and_is_not_captured() {
+    let mut program = Program::parse("agent A = (^c)((^x)'c<x> | c(y).(^x)'out<y>.'y<x>)").unwrap();
+    let process = program.process("A").unwrap();
+    let walk = step(&program, process, &[0, 0, 0, 0]).unwrap();
+    let lines: Vec<_> =
+        walk.taken.iter().map(|step| (&*step.label, step.message.as_deref(), &*step.process)).collect();
+    let expected = [
+        ("t", Some("'c<x>"), "(^x,x_2)'out<x>.'x<x_2>.0"),
+        ("'out<^_1>", None, "(^x_2)'_1<x_2>.0"),
+        ("'_1<^_2>", None, "0"),
+    ];
+    assert_eq!(lines, expected);
+}
+
+#[test]
+fn every_kind_of_growth_meets_a_limit() {
+    let doubling: String = (0..40).map(|at| format!("agent D{} = D{at} + D{at}\n", at + 1)).collect();
+    let agents =
+        format!("agent Fork = t.(Fork | Fork)  agent Bag = a(x).('b<x> | Bag)  agent D0 = 0 {doubling}");
+    let stops = [("Fork", Stop::TooManyComponents), ("Bag", Stop::Asked), ("D40", Stop::TooManyMoves)];
+    for (process, stop) in stops {
+        let found = explored(&agents, process);
+        assert_eq!((found.stop, found.deadlock), (Some(stop), None), "{process}");
+    }
+}
+
+#[test]
+fn the_default_process_is_the_last_without_parameters() {
+    assert_eq!(
+        Program::parse("agent A = C  agent C = a  agent B = b  agent D(x) = x").unwrap().main(),
+        Some("B")
+    );
+}
+
+#[test]
+fn mistakes_have_their_place() {
+    let deep = format!("agent A =\n{}0", "(".repeat(100_000));
+    let mistakes = [
+        ("", 1, 1, "expected `agent`"),
+        ("# A comment.\nagent a = 0", 2, 7, "capital letter"),
+        ("agent A = a.\n", 1, 13, "expected a process, and found the end"),
+        ("agent A = a\n  b", 2, 3, "found `b`"),
+        ("agent A = a<x>", 1, 11, "apostrophe"),
+        ("agent A = a(x,x)", 1, 15, "bound twice"),
+        ("agent A = a(t)", 1, 13, "neither `t`"),
+        ("agent A = !a", 1, 11, "replication"),
+        ("agent A = 0\nagent A = 0", 2, 7, "defined twice"),
+        ("agent A = a.B", 1, 13, "no agent B"),
+        ("agent A(x) = a.A", 1, 16, "takes 1"),
+        ("agent A(x) = a.A(x)", 1, 17, "between `<` and `>`"),
+        ("agent A = a + (^x)[x=x](b | A)", 1, 29, "unguarded recursion"),
+        (&deep, 2, 201, "nested"),
+    ];
+    for (text, line, column, words) in mistakes {
+        let error = Program::parse(text).expect_err(text);
+        assert!(
+            (error.line, error.column) == (line, column) && error.message.contains(words),
+            "{text}: {error}"
+        );
+    }
+}
