@@ -128,6 +128,8 @@ const RULES: &[Rule] = &[
         ANY,
         "its nodes are other programs, so it builds without any algorithm",
     ),
+    rule("nets", &[], &["roxmltree", "serde_json"], "it reads a trace as plain JSON, and knows no algorithm"),
+    rule("pi", &[], &[], "the calculus needs no other crate"),
     rule("teaching-pointer", &[], &[], "a course lab's given code depends on it, and must build quickly"),
     rule("teaching", &[], ANY, "it reads source text and starts Cargo, and so builds in seconds"),
     rule("teaching-open-judge", &["maelstrom"], ANY, "it sees a submission only as a program"),
