@@ -1,0 +1,149 @@
+//! `synod net` and `synod pi`: the examples of their pages, exit codes, limits and bad input.
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use serde_json::{Value, json};
+
+use crate::{folder, stderr, stdout, synod};
+
+fn concurrency() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../concurrency")
+}
+
+/// A folder with the models of both crates.
+fn with_models(test: &str) -> PathBuf {
+    let here = folder(test);
+    for models in ["nets/models", "pi/models"] {
+        for model in fs::read_dir(concurrency().join(models)).unwrap().map(Result::unwrap) {
+            fs::copy(model.path(), here.join(model.file_name())).unwrap();
+        }
+    }
+    here
+}
+
+/// The exit code and the JSON of a command.
+fn report(here: &Path, line: &str) -> (i32, Value) {
+    let output = synod(here, &format!("{line} --json"));
+    let json =
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {}", stderr(&output)));
+    (output.status.code().unwrap(), json)
+}
+
+#[cfg(unix)]
+#[test]
+fn the_pages_show_what_their_commands_print() {
+    /// `…` stands for any text.
+    fn fits(shown: &str, printed: &str) -> bool {
+        let Some((head, tail)) = shown.split_once('…') else { return shown == printed };
+        let rest = printed.strip_prefix(head);
+        rest.is_some_and(|rest| rest.char_indices().any(|(at, _)| fits(tail, &rest[at..])))
+    }
+    let (here, mut count) = (with_models("formal-pages"), 0);
+    for page in ["nets/README.md", "pi/README.md"] {
+        let text = fs::read_to_string(concurrency().join(page)).unwrap();
+        for block in text.split("```console\n").skip(1).filter_map(|rest| rest.split("```").next()) {
+            for (command, shown) in block.split("$ ").filter_map(|example| example.split_once('\n')) {
+                let script = format!("synod() {{ \"$SYNOD\" \"$@\"; }}; {command}");
+                let mut shell = synod_tests_child::Program::shell(&script);
+                let output = shell.env("SYNOD", env!("CARGO_BIN_EXE_synod")).current_dir(&here).output();
+                assert!(fits(shown, &stdout(&output)), "{command}\n{}{}", stdout(&output), stderr(&output));
+                count += 1;
+            }
+        }
+    }
+    assert!(count > 10 && fs::read_to_string(here.join("stuck.svg")).unwrap().contains("Decided_commit"));
+}
+
+#[test]
+fn exit_codes_and_json_have_the_verdict() {
+    let here = with_models("formal-verdicts");
+    let cases = [
+        ("net mutex.pnml --check live,safe", 0, "/state_space/markings", json!(8)),
+        ("net mutex.pnml --reach critical_1,critical_2", 1, "/conditions/0/reachable", json!(false)),
+        (
+            "net mutex.pnml --never critical_1",
+            1,
+            "/conditions/0/witness/firings",
+            json!(["ask_1", "enter_1"]),
+        ),
+        ("net two-locks.pnml", 1, "/deadlock/firings", json!(["lock_a_1", "lock_b_2"])),
+        ("net two-locks.pnml --check safe,quasi-live", 0, "/properties/live", json!(false)),
+        ("net producer.pnml --max-states 99", 1, "/bounds/queue", json!("unbounded")),
+        ("net producer.pnml --max-states 99 --check live", 3, "/properties/live", Value::Null),
+        ("net producer.pnml --max-states 99 --never ready,made", 0, "/stopped", Value::Null),
+        ("net producer.pnml --invariants", 0, "/transition_invariants/0/factors/make", json!(2)),
+        ("pi handover.pi Broken", 1, "/deadlock/moves/1/message", json!("'l1<switch,r2>")),
+        ("pi buffer.pi --weak Queue", 0, "/bisimilar", json!(true)),
+        ("pi buffer.pi --strong Queue", 1, "/difference/rounds/1/label", json!("t")),
+        ("pi buffer.pi --step", 0, "/next/0/label", json!("in(_1)")),
+    ];
+    for (line, code, pointer, expected) in cases {
+        let (exit, json) = report(&here, line);
+        assert_eq!((exit, json.pointer(pointer)), (code, Some(&expected)), "{line}: {json:#}");
+    }
+}
+
+#[test]
+fn a_search_that_passes_a_limit_is_inconclusive() {
+    let here = with_models("formal-limits");
+    for task in ["net two-phase-commit.pnml", "pi handover.pi", "pi handover.pi --weak Spec"] {
+        for (flag, value) in [("--max-states", "20"), ("--timeout", "0s"), ("--memory", "2KB")] {
+            let (exit, json) = report(&here, &format!("{task} {flag} {value}"));
+            assert!(
+                exit == 3 && json["stopped"].as_str().unwrap().ends_with(flag),
+                "{task} {flag}: {json:#}"
+            );
+        }
+    }
+    fs::write(here.join("fork.pi"), "agent Fork = t.(Fork | Fork)").unwrap();
+    let (exit, json) = report(&here, "pi fork.pi");
+    assert!(exit == 3 && json["stopped"].as_str().unwrap().contains("components"), "{json:#}");
+}
+
+#[test]
+fn mistakes_are_named_with_their_place() {
+    let here = with_models("formal-mistakes");
+    let mutex = fs::read_to_string(here.join("mutex.pnml")).unwrap();
+    fs::write(here.join("coloured.pnml"), mutex.replace("ptnet", "symmetricnet")).unwrap();
+    fs::write(here.join("wrong.pi"), "agent A = a\nagent B = b.(c").unwrap();
+    let cases = [
+        ("net coloured.pnml", 2, "coloured.pnml, line 3: coloured nets are not supported"),
+        ("net mutex.pnml --reach nowhere", 2, "the net has no place `nowhere`"),
+        ("net mutex.pnml --svg ./mutex.pnml", 2, "this is the input"),
+        ("net --replay mutex.pnml", 2, "line 1: this is no trace"),
+        ("net missing.pnml", 10, "there is no such file"),
+        ("pi wrong.pi", 2, "wrong.pi, line 2, column 15: expected `)`"),
+        ("pi buffer.pi --weak Stack", 2, "there is no agent Stack"),
+        ("pi buffer.pi --step 1,2", 2, "there is no move 2"),
+    ];
+    for (line, code, words) in cases {
+        let output = synod(&here, line);
+        assert!(
+            output.status.code() == Some(code) && stderr(&output).contains(words),
+            "{line}: {}",
+            stderr(&output)
+        );
+    }
+}
+
+#[test]
+fn runs_with_crashes_fit_the_net_and_an_altered_run_does_not() {
+    let here = folder("formal-replay");
+    let faults = "crash,crash-loop,disk,duplication,loss";
+    synod(
+        &here,
+        &format!("run 2pc --seed 2 --nodes 3 --faults {faults} --ops 300 --whole --files trace --out ."),
+    );
+    let (exit, json) = report(&here, "net --replay trace.jsonl");
+    assert!(exit == 0 && json["transactions"].as_u64() > Some(100), "{json:#}");
+    // The coordinator now counts a yes that no participant has sent.
+    let trace = fs::read_to_string(here.join("trace.jsonl")).unwrap();
+    fs::write(here.join("altered.jsonl"), trace.replace("{\"Prepared\":", "{\"Refused\":")).unwrap();
+    let (exit, json) = report(&here, "net --replay altered.jsonl");
+    assert!(
+        exit == 1 && json["misfit"]["transition"].as_str().unwrap().starts_with("GotVote_yes_"),
+        "{json:#}"
+    );
+}

@@ -1,0 +1,170 @@
+//! The parts that `synod net` and `synod pi` share: the limits of a search, its progress, and the reading of a model.
+use std::{
+    fmt::Display,
+    io::Read,
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+use anstream::print;
+use anyhow::anyhow;
+use bytesize::ByteSize;
+use clap::Args;
+use indicatif::ProgressBar;
+use serde_json::Value;
+
+use super::{check::progress, grouped, interruptible, open};
+use crate::{
+    args::{bytes, whole},
+    exit::Exit,
+    failure::Failure,
+};
+
+pub(crate) mod net;
+pub(crate) mod pi;
+
+/// A model is read into memory as a whole, and takes several times its size there.
+const MOST_FILE_BYTES: u64 = 128 << 20;
+
+#[derive(Debug, Args)]
+pub(crate) struct Limits {
+    /// Stop after about N states
+    #[arg(long, value_name = "N", default_value_t = 20_000_000, value_parser = whole::<usize>(1..=2_000_000_000), allow_negative_numbers = true)]
+    max_states: usize,
+
+    /// Time limit of the search
+    #[arg(long, value_name = "D", default_value = "5m", value_parser = humantime::parse_duration, allow_hyphen_values = true)]
+    timeout: Duration,
+
+    /// Memory limit of the search, such as 512MB or 4GiB
+    #[arg(long, value_name = "B", default_value = "2GiB", value_parser = bytes)]
+    memory: usize,
+}
+
+/// Holds a search to its limits, and shows its progress.
+struct Watch<'a> {
+    limits: &'a Limits,
+    began: Instant,
+    interrupted: Arc<AtomicBool>,
+    bar: ProgressBar,
+    shown: Duration,
+    /// The reason why the search was stopped.
+    stop: Option<String>,
+}
+
+impl Watch<'_> {
+    fn new(limits: &Limits) -> Watch<'_> {
+        let (interrupted, bar) = (interruptible("search"), progress());
+        Watch { limits, began: Instant::now(), interrupted, bar, shown: Duration::ZERO, stop: None }
+    }
+
+    fn goes_on(&mut self, states: usize, bytes: usize) -> bool {
+        let (Limits { max_states, timeout, memory }, elapsed) = (self.limits, self.began.elapsed());
+        if elapsed > self.shown {
+            self.shown = elapsed + Duration::from_millis(200);
+            self.bar.set_message(format!("{} states, {}", grouped(states as u64), ByteSize(bytes as u64)));
+        }
+        self.stop = Some(if self.interrupted.load(Ordering::Relaxed) {
+            "interrupted".to_owned()
+        } else if states > *max_states {
+            format!("the limit of {} states is reached; raise --max-states", grouped(*max_states as u64))
+        } else if bytes > *memory {
+            format!("the memory limit of {} is reached; raise --memory", ByteSize(*memory as u64))
+        } else if elapsed >= *timeout {
+            format!("the time limit of {} is reached; raise --timeout", humantime::format_duration(*timeout))
+        } else {
+            // The search of an unbounded net may stop at a limit that its coverability graph then keeps.
+            self.stop = None;
+            return true;
+        });
+        false
+    }
+
+    /// Prints the report, and returns the exit code. A violation counts even if the search was stopped after it.
+    fn finish(self, mut report: Report, is_json: bool) -> Exit {
+        self.bar.finish_and_clear();
+        let stop = self.stop.or(report.stop.take());
+        if let Some(stop) = &stop {
+            report.row("stopped", stop);
+            report.require(None);
+        }
+        let (exit, verdict) = match report.verdict {
+            _ if self.interrupted.load(Ordering::Relaxed) => (Exit::Interrupted, "interrupted"),
+            Some(true) => (Exit::Holds, "holds"),
+            Some(false) => (Exit::Violated, "violated"),
+            None => (Exit::Inconclusive, "inconclusive"),
+        };
+        (report.json["verdict"], report.json["stopped"]) = (verdict.into(), stop.into());
+        print!("{}", if is_json { format!("{:#}\n", report.json) } else { report.text });
+        exit
+    }
+}
+
+/// A result in both of its forms.
+struct Report {
+    text: String,
+    json: Value,
+    /// Whether all required properties hold, if that is known.
+    verdict: Option<bool>,
+    /// A limit of the library that ended the work.
+    stop: Option<String>,
+}
+
+impl Report {
+    fn new(title: &str) -> Report {
+        Report { text: format!("{title}\n\n"), json: Value::Null, verdict: Some(true), stop: None }
+    }
+
+    fn row(&mut self, name: &str, text: &str) {
+        self.text += &format!("{name:<16} {text}\n");
+    }
+
+    /// A row for a property that decides the exit code.
+    fn check(&mut self, name: &str, holds: Option<bool>, text: &str) {
+        let mark = holds.map_or('?', |holds| if holds { '✓' } else { '✗' });
+        self.row(&format!("{mark} {name}"), text);
+        self.require(holds);
+    }
+
+    fn require(&mut self, holds: Option<bool>) {
+        if self.verdict != Some(false) && holds != Some(true) {
+            self.verdict = holds;
+        }
+    }
+}
+
+/// "1 marking", "2,000 markings".
+fn counted(number: u64, noun: &str) -> String {
+    format!("{} {noun}{}", grouped(number), if number == 1 { "" } else { "s" })
+}
+
+fn mistake_in(path: &Path, error: &dyn Display) -> Failure {
+    Failure::usage(anyhow!("{}, {error}", path.display()))
+}
+
+/// Reads UTF-8, UTF-16 with a byte order mark, or Latin-1, which ProM and older editors write.
+fn read_model(path: &Path) -> Result<String, Failure> {
+    let mut bytes = Vec::new();
+    let read = open(path)?.take(MOST_FILE_BYTES + 1).read_to_end(&mut bytes);
+    read.map_err(|error| Failure::environment(anyhow!("{} cannot be read: {error}", path.display())))?;
+    if bytes.len() as u64 > MOST_FILE_BYTES {
+        return Err(Failure::usage(anyhow!(
+            "{} is larger than {}",
+            path.display(),
+            ByteSize(MOST_FILE_BYTES)
+        )));
+    }
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        String::from_utf16_lossy(&bytes[2..].as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
+    };
+    Ok(match bytes[..] {
+        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
+        _ => String::from_utf8(bytes)
+            .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect()),
+    })
+}

@@ -1,0 +1,208 @@
+//! `synod pi`: steps a process of the π-calculus, searches it for a deadlock, or compares it with another.
+use std::path::PathBuf;
+
+use anyhow::anyhow;
+use clap::Args;
+use serde_json::{Value, json};
+use synod_pi::{Comparison, Difference, Equivalence, Process, Program, Side, Step, Walk};
+
+use super::{Limits, Report, Watch, counted, mistake_in, read_model};
+use crate::{
+    args::whole,
+    exit::{self, Exit},
+    failure::Failure,
+};
+
+const EXAMPLES: &str = "\
+Examples:
+  synod pi handover.pi System                 count the states, and search for a deadlock
+  synod pi handover.pi System --step          list the first moves
+  synod pi handover.pi System --step 2,1      take move 2 and then move 1, and list the next ones
+  synod pi handover.pi System --weak Spec     decide weak early bisimilarity
+  synod pi buffer.pi 'a.(b + c)' --strong 'a.b + a.c'
+
+A file defines agents:  agent Cell(i,o) = i(x).'o<x>.Cell<i,o>
+Processes:  a(x,y).P input, 'a<x,y>.P output, t.P silent move, (^x)P restriction, [x=y]P and [x!=y]P tests, P | Q, P + Q, 0.
+concurrency/pi/README.md is the manual, and concurrency/pi/models/ has files.";
+
+#[derive(Debug, Args)]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
+pub(crate) struct PiArgs {
+    /// A file that defines agents
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+
+    /// An agent, or any process [default: the last agent without parameters]
+    #[arg(value_name = "PROCESS")]
+    process: Option<String>,
+
+    /// Take the moves with these numbers, separated by commas, and list the next moves
+    #[arg(long, value_name = "LIST", num_args = 0..=1, value_delimiter = ',', value_parser = whole::<usize>(1..=1_000_000), group = "task")]
+    step: Option<Vec<usize>>,
+
+    /// Decide whether the process is strongly early bisimilar to this one
+    #[arg(long, value_name = "OTHER", group = "task")]
+    strong: Option<String>,
+
+    /// Decide whether the process is weakly early bisimilar to this one, which ignores silent moves
+    #[arg(long, value_name = "OTHER", group = "task")]
+    weak: Option<String>,
+
+    #[command(flatten)]
+    limits: Limits,
+
+    /// Print the result as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
+    let mut program =
+        Program::parse(&read_model(&args.file)?).map_err(|error| mistake_in(&args.file, &error))?;
+    let Some(name) = args.process.as_deref().or(program.main()).map(str::to_owned) else {
+        let file = args.file.display();
+        return Err(Failure::usage(anyhow!(
+            "every agent of {file} has parameters; name a process after the file, such as 'A<x,y>'"
+        )));
+    };
+    let mut read = |text: &str| {
+        program.process(text).map_err(|error| {
+            Failure::usage(anyhow!("the process `{text}`, column {}: {}", error.column, error.message))
+        })
+    };
+    let process = read(&name)?;
+    let other = args
+        .strong
+        .as_ref()
+        .or(args.weak.as_ref())
+        .map(|other| read(other).map(|read| (other, read)))
+        .transpose()?;
+    let mut watch = Watch::new(&args.limits);
+    let mut report =
+        Report::new(&other.map_or(name.clone(), |(other, _)| format!("left   {name}\nright  {other}")));
+    report.json["process"] = name.into();
+    if let Some((other_name, other)) = other {
+        let equivalence = if args.weak.is_some() { Equivalence::Weak } else { Equivalence::Strong };
+        report.json["other"] = other_name.as_str().into();
+        let comparison = synod_pi::compare(&program, [process, other], equivalence, &mut |states, bytes| {
+            watch.goes_on(states, bytes)
+        });
+        report.stop = comparison.as_ref().err().map(ToString::to_string);
+        compared(comparison.ok(), equivalence, &mut report);
+    } else if let Some(choices) = &args.step {
+        step(&program, process, choices, &mut report)?;
+    } else {
+        explore(&program, process, &mut watch, &mut report);
+    }
+    Ok(watch.finish(report, args.json))
+}
+
+fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &mut Report) {
+    let found = synod_pi::explore(program, process, &mut |states, bytes| watch.goes_on(states, bytes));
+    let at_least = if found.stop.is_some() { "at least " } else { "" };
+    let (states, transitions) = (counted(found.states, "state"), counted(found.transitions, "transition"));
+    report.row("state space", &format!("{at_least}{states}, {transitions}"));
+    report.stop = found.stop.map(|stop| stop.to_string());
+    report.json["state_space"] = json!({ "complete": found.stop.is_none(), "states": found.states, "transitions": found.transitions, "deadlocks": found.deadlocks });
+    report.json["deadlock"] = Value::Null;
+    match (&found.deadlock, found.stop) {
+        (None, None) => report.check("deadlock-free", Some(true), "yes"),
+        (None, Some(_)) => report.check("deadlock-free", None, "unknown"),
+        (Some(walk), _) => {
+            report.check(
+                "deadlock-free",
+                Some(false),
+                &format!("no: {at_least}{}", counted(found.deadlocks, "deadlock")),
+            );
+            for (at, step) in walk.taken.iter().enumerate() {
+                report.row(if at == 0 { "moves" } else { "" }, &label(step));
+            }
+            report.row("stuck", end_of(walk));
+            report.json["deadlock"] = json!({ "moves": steps(&walk.taken), "process": end_of(walk) });
+        }
+    }
+}
+
+fn step(program: &Program, process: Process, choices: &[usize], report: &mut Report) -> Result<(), Failure> {
+    let walk = match synod_pi::step(
+        program,
+        process,
+        &choices.iter().map(|choice| choice - 1).collect::<Vec<_>>(),
+    ) {
+        Ok(walk) => walk,
+        Err(stop) => {
+            report.stop = Some(stop.to_string());
+            return Ok(());
+        }
+    };
+    if let Some(choice) = choices.get(walk.taken.len()) {
+        let (at, moves) = (end_of(&walk), counted(walk.next.len() as u64, "move"));
+        return Err(Failure::usage(anyhow!("--step: there is no move {choice}, because `{at}` has {moves}")));
+    }
+    report.row("start", &walk.start);
+    walk.taken.iter().for_each(|step| report.row(&label(step), &step.process));
+    report.text += if walk.next.is_empty() { "\nNo move is possible.\n" } else { "\nNext moves:\n" };
+    for (number, step) in (1..).zip(&walk.next) {
+        report.row(&format!("{number:>2}  {}", label(step)), &step.process);
+    }
+    for (key, value) in
+        [("start", walk.start.into()), ("moves", steps(&walk.taken)), ("next", steps(&walk.next))]
+    {
+        report.json[key] = value;
+    }
+    Ok(())
+}
+
+fn compared(comparison: Option<Comparison>, equivalence: Equivalence, report: &mut Report) {
+    let kind = if equivalence == Equivalence::Weak { "weak" } else { "strong" };
+    let is_bisimilar = comparison.as_ref().map(|comparison| comparison.difference.is_none());
+    let pairs = comparison.as_ref().map(|comparison| comparison.pairs);
+    for (key, value) in [
+        ("equivalence", json!(kind)),
+        ("bisimilar", json!(is_bisimilar)),
+        ("pairs", json!(pairs)),
+        ("difference", Value::Null),
+    ] {
+        report.json[key] = value;
+    }
+    let Some(Comparison { pairs, difference }) = comparison else {
+        return report.check("bisimilar", None, "unknown");
+    };
+    let Some(Difference { rounds, left, right }) = difference else {
+        return report.check(
+            "bisimilar",
+            Some(true),
+            &format!("{kind}ly, in {} of states", counted(pairs, "pair")),
+        );
+    };
+    report.check("bisimilar", Some(false), &format!("not {kind}ly: these moves tell the two apart"));
+    let mut all = Vec::new();
+    for round in &rounds {
+        let (mover, other) = if round.mover == Side::Left { ("left", "right") } else { ("right", "left") };
+        let answer = match round.answers {
+            0 => "cannot answer".to_owned(),
+            1 => "answers".to_owned(),
+            answers => format!("takes the best of {answers} answers"),
+        };
+        report.row("", &format!("{mover:<5}  {:<10}  {other} {answer}", round.label));
+        all.push(json!({ "mover": mover, "label": round.label, "answers": round.answers }));
+    }
+    report.row("left is then", &left);
+    report.row("right is then", &right);
+    report.json["difference"] = json!({ "rounds": all, "left": left, "right": right });
+}
+
+fn label(step: &Step) -> String {
+    step.message.as_ref().map_or(step.label.clone(), |message| format!("{} {message}", step.label))
+}
+
+fn steps(steps: &[Step]) -> Value {
+    steps
+        .iter()
+        .map(|step| json!({ "label": step.label, "message": step.message, "process": step.process }))
+        .collect()
+}
+
+fn end_of(walk: &Walk) -> &str {
+    walk.taken.last().map_or(&walk.start, |step| &step.process)
+}
