@@ -19,6 +19,8 @@ mod conform;
 #[cfg(feature = "spec")]
 mod conform_all;
 mod films;
+#[cfg(feature = "algorithms")]
+mod formal;
 #[cfg(feature = "spec")]
 mod spec;
 mod large_dynamo;

@@ -73,6 +73,12 @@ pub(crate) enum Verb {
     /// Test nodes in any language by Maelstrom's protocol, in virtual time
     #[cfg(feature = "algorithms")]
     Maelstrom(synod_maelstrom::command::MaelstromArgs),
+    /// Analyse a Petri net: deadlocks, reachability, bounds, liveness and invariants
+    #[cfg(feature = "formal")]
+    Net(crate::verbs::formal::net::NetArgs),
+    /// Step processes of the π-calculus, find deadlocks, and decide bisimilarity
+    #[cfg(feature = "formal")]
+    Pi(crate::verbs::formal::pi::PiArgs),
     /// Start, test and grade the course labs (programming exercises)
     #[cfg(feature = "algorithms")]
     Lab(crate::verbs::lab::LabArgs),

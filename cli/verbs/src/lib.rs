@@ -135,6 +135,10 @@ fn carry_out() -> Exit {
         Verb::Compare(args) => compare::compare(&args),
         #[cfg(feature = "algorithms")]
         Verb::MapReduce(args) => verbs::mapreduce::mapreduce(&args),
+        #[cfg(feature = "formal")]
+        Verb::Net(args) => verbs::formal::net::net(&args),
+        #[cfg(feature = "formal")]
+        Verb::Pi(args) => verbs::formal::pi::pi(&args),
         #[cfg(feature = "algorithms")]
         Verb::Maelstrom(_) => Err(Failure::usage(anyhow::anyhow!("`maelstrom` must be the first word"))),
         #[cfg(feature = "algorithms")]

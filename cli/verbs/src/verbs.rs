@@ -19,6 +19,8 @@ use crate::{algorithms, failure::Failure, files, signals};
 mod beyond;
 pub(crate) mod check;
 pub(crate) mod doctor;
+#[cfg(feature = "formal")]
+pub(crate) mod formal;
 #[cfg(feature = "algorithms")]
 pub(crate) mod lab;
 pub(crate) mod man;

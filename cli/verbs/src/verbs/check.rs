@@ -169,7 +169,7 @@ fn serve(name: &str, check: &Check, options: &Options, address: SocketAddr) -> R
     (check.serve)(options, address, &ready).map_err(Failure::usage)
 }
 
-fn progress() -> ProgressBar {
+pub(super) fn progress() -> ProgressBar {
     if !is_terminal() {
         return ProgressBar::hidden();
     }
