@@ -33,7 +33,7 @@ const SERDE_JSON_AND_SHA: &[&str] = &["serde", "serde_json", "sha2"];
 /// The rule for a crate that [`RULES`] does not name. A new algorithm therefore needs no line.
 const ALGORITHM: Rule = rule(
     "",
-    &["protocol", "vector-clock", "quorum-hashing"],
+    &["protocol", "vector-clock", "quorum-hashing", "rpc-policies"],
     SERDE,
     "an algorithm uses no harness, no lab crate and no other algorithm (a crate of another kind needs a line in RULES)",
 );
@@ -75,6 +75,7 @@ const RULES: &[Rule] = &[
     ),
     rule("vector-clock", &[], SERDE, "clocks are plain values"),
     rule("quorum-hashing", &["protocol"], SERDE, "it has plain functions, with the hash of `protocol`"),
+    rule("rpc-policies", &["protocol"], SERDE, "policies are plain values, with the time of `protocol`"),
     rule(
         "runtime-log",
         &[],
@@ -110,7 +111,7 @@ const RULES: &[Rule] = &[
         &["rand", "serde_json"],
         "it is compiled for each algorithm, and so has no socket",
     ),
-    rule("runtime", &["protocol", "runtime-log", "runtime-driver"], ANY, HARNESS),
+    rule("runtime", &["protocol", "rpc-policies", "runtime-log", "runtime-driver"], ANY, HARNESS),
     rule("telemetry", &["protocol"], ANY, HARNESS),
     rule("tla", &[], ANY, "specs know no code; the lab crates connect the two"),
     // Tools.
