@@ -1,11 +1,11 @@
 //! A client of a cluster. It finds the leader, and repeats a call under its session until it is answered, so that it takes effect once.
-use std::time::Duration;
+use std::{cell::Cell, time::Duration};
 
 use synod_protocol::NodeId;
 use thiserror::Error;
 use tokio::{
     runtime::Runtime,
-    time::{Instant, sleep, timeout},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 use tonic::{
     Code, Request, Response, Status,
@@ -22,16 +22,24 @@ use crate::{
     tls::{self, Tls},
 };
 
+mod pacing;
+use pacing::Pacing;
+
 /// A node gets this long for a try. Then the next node is asked.
 const TRY: Duration = Duration::from_secs(1);
-/// The client waits so long before it asks a node that nobody has named as the leader.
-const PAUSE: Duration = Duration::from_millis(20);
+/// The deadline that a try carries is this much later than its end, so that the client's own timer ends the try.
+const GRACE: Duration = Duration::from_millis(20);
 
 /// A call names its cluster in this metadata.
 pub(crate) const CLUSTER: &str = "synod-cluster";
 /// A call with this metadata is not forwarded, so that its client learns the leader.
 pub(crate) const FORWARD: &str = "synod-forward";
 pub(crate) const NEVER: &str = "never";
+/// The response to `Open` names the leader in this metadata.
+pub(crate) const LEADER: &str = "synod-leader";
+/// A refusal for overload has this fact if the node is answering other calls.
+pub(crate) const EXPECTED_WAIT: &str = "expected_wait_ms";
+const OVERLOADED: &str = "the cluster is overloaded, and the call has not taken effect; try again later";
 const OTHER_CLUSTER: &str = "this node is of another cluster";
 
 pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
@@ -43,6 +51,8 @@ pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
 struct Named {
     cluster: AsciiMetadataValue,
     follows_leader: bool,
+    /// The node refuses a call at once if it cannot answer within this time.
+    timeout: Option<Duration>,
 }
 
 impl Interceptor for Named {
@@ -50,6 +60,9 @@ impl Interceptor for Named {
         request.metadata_mut().insert(CLUSTER, self.cluster.clone());
         if self.follows_leader {
             request.metadata_mut().insert(FORWARD, AsciiMetadataValue::from_static(NEVER));
+        }
+        if let Some(timeout) = self.timeout {
+            request.set_timeout(timeout);
         }
         Ok(request)
     }
@@ -95,6 +108,12 @@ pub enum Operation {
     },
 }
 
+impl Operation {
+    fn may_write(&self) -> bool {
+        !matches!(self, Operation::Get { .. })
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Done,
@@ -105,7 +124,7 @@ pub enum Outcome {
 
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum CallError {
-    /// The caller's fault. The call has not taken effect.
+    /// The call has not taken effect. That is the caller's fault, unless [`CallError::is_overload`].
     #[error("{0}")]
     Refused(String),
     /// No node could be reached, so the call was not made.
@@ -115,16 +134,25 @@ pub enum CallError {
     Unknown(String),
 }
 
+impl CallError {
+    /// Says whether the cluster refused the call only because it has too many. The same call may succeed later.
+    pub fn is_overload(&self) -> bool {
+        matches!(self, CallError::Refused(why) if why.starts_with(OVERLOADED))
+    }
+}
+
 /// The connections to all nodes. They are opened when they are needed.
 #[derive(Clone)]
 pub(crate) struct Connections {
     /// Node 1 comes first.
-    channels: Vec<(String, Channel)>,
+    channels: Vec<(String, tonic::transport::Channel)>,
+    named: Named,
     cluster: String,
     /// The place of the node that is asked first.
     next: usize,
     /// No other node than that one is asked.
     stays: bool,
+    pacing: Pacing,
 }
 
 impl Connections {
@@ -142,18 +170,24 @@ impl Connections {
         let cluster = config.name.clone();
         let name =
             cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is no name of a cluster")))?;
-        let named = Named { cluster: name, follows_leader: only.is_none() };
+        let named = Named { cluster: name, follows_leader: only.is_none(), timeout: None };
         let channel = |node: &crate::Member| {
             let channel = tls::endpoint(config, tls.as_ref(), node.id, &node.address)?.connect_lazy();
-            Ok((node.address.clone(), InterceptedService::new(channel, named.clone())))
+            Ok((node.address.clone(), channel))
         };
         let channels = config.nodes.iter().map(channel).collect::<Result<_, Error>>()?;
         Ok(Connections {
             channels,
+            named,
             cluster,
             next: only.map_or(0, |id| id.0 as usize - 1),
             stays: only.is_some(),
+            pacing: Pacing::new(),
         })
+    }
+
+    fn channel(&self, place: usize, timeout: Option<Duration>) -> Channel {
+        InterceptedService::new(self.channels[place].1.clone(), Named { timeout, ..self.named.clone() })
     }
 
     /// The next call goes to this node first, counted from 0 and in a circle.
@@ -162,12 +196,12 @@ impl Connections {
     }
 
     pub(crate) async fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
-        let ask = |(_, channel): &(String, Channel)| {
-            let mut admin = AdminClient::new(channel.clone());
+        let ask = |place| {
+            let mut admin = AdminClient::new(self.channel(place, None));
             tokio::spawn(async move { timeout(TRY, admin.status(proto::StatusRequest {})).await })
         };
         let mut statuses = Vec::new();
-        for asked in self.channels.iter().map(ask).collect::<Vec<_>>() {
+        for asked in (0..self.channels.len()).map(ask).collect::<Vec<_>>() {
             statuses.push(match asked.await {
                 // A node of the first release does not compare the names.
                 Ok(Ok(Ok(status))) if status.get_ref().cluster != self.cluster => {
@@ -186,39 +220,64 @@ impl Connections {
         operation: &Operation,
         deadline: Instant,
     ) -> Result<Outcome, CallError> {
-        let may_write = !matches!(operation, Operation::Get { .. });
-        self.retry(deadline, may_write, |channel| once(channel, Some(session), operation.clone())).await
+        let attempt = |channel, _| once(channel, Some(session), operation.clone());
+        self.retry(deadline, operation.may_write(), attempt).await.inspect(|_| self.pacing.on_success())
     }
 
-    /// Any node gives out a session, so a cluster in which none does so soon is not there.
-    async fn open(&mut self, deadline: Instant) -> Result<Session, CallError> {
-        let open =
-            |channel| async { Ok(CallsClient::new(channel).open(proto::OpenRequest {}).await?.into_inner()) };
+    /// Makes a call under a session that the cluster gives out.
+    async fn call_in_new_session<T, F: Future<Output = Result<T, Status>>>(
+        &mut self,
+        deadline: Instant,
+        may_write: bool,
+        attempt: impl Fn(Channel, Session) -> F,
+    ) -> Result<T, CallError> {
+        // Any node gives out a session, so a cluster in which none does so soon is not there.
         let soon = deadline.min(Instant::now() + TRY * self.channels.len() as u32);
-        self.retry(soon, false, open).await.map_err(|error| match error {
-            CallError::Unknown(heard) => CallError::Unreachable(heard),
-            other => other,
-        })
+        let opened =
+            self.retry(soon, false, |channel, _| open(channel)).await.map_err(|error| match error {
+                CallError::Unknown(heard) => CallError::Unreachable(heard),
+                other => other,
+            })?;
+        // A redirect leaves open whether a write took effect. A write that goes straight to the leader can be refused for certain.
+        let leader = opened.metadata().get(LEADER).and_then(|id| id.to_str().ok()?.parse::<usize>().ok());
+        if let Some(id) =
+            leader.filter(|id| may_write && !self.stays && (1..=self.channels.len()).contains(id))
+        {
+            self.turn_to(id - 1);
+        }
+        let (session, attempt) = (&Cell::new(opened.into_inner()), &attempt);
+        let attempt = |channel: Channel, may_start_over| async move {
+            // A busy node soon gives the session's client to another call, which would outdate this one while it backs off.
+            if may_start_over {
+                session.set(open(channel.clone()).await?.into_inner());
+            }
+            attempt(channel, session.get()).await
+        };
+        self.retry(deadline, may_write, attempt).await.inspect(|_| self.pacing.on_success())
     }
 
+    /// Tries until the deadline. `attempt` is told whether the call may start over: the last try was refused for overload, and no
+    /// try has taken effect.
     async fn retry<T, F: Future<Output = Result<T, Status>>>(
         &mut self,
         deadline: Instant,
         may_write: bool,
-        attempt: impl Fn(Channel) -> F,
+        attempt: impl Fn(Channel, bool) -> F,
     ) -> Result<T, CallError> {
         // The best news of each node is kept for the error.
         let mut heard: Vec<Option<String>> = vec![None; self.channels.len()];
         let mut is_stranger = vec![false; self.channels.len()];
-        let mut was_redirected = false;
-        while let Some(left) = deadline.checked_duration_since(Instant::now()) {
-            let (address, channel) = &self.channels[self.next];
-            let status = match timeout(TRY.min(left), attempt(channel.clone())).await {
+        let (mut was_redirected, mut may_have_written, mut may_start_over) = (false, false, false);
+        self.pacing.begin_call();
+        while let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
+        {
+            let (address, time) = (&self.channels[self.next].0, TRY.min(left));
+            let channel = self.channel(self.next, Some(time + GRACE));
+            let status = match timeout(time, attempt(channel, may_start_over)).await {
                 Ok(Ok(answer)) => return Ok(answer),
                 Ok(Err(status)) => status,
                 Err(_) => Status::deadline_exceeded("it does not answer"),
             };
-            let may_have_written = may_write && heard.iter().any(Option::is_some);
             if let Some(error) = is_final(address, &status, may_have_written) {
                 return Err(error);
             }
@@ -229,22 +288,42 @@ impl Connections {
                 return Err(CallError::Refused(format!("{address}: {}", reason(&status))));
             }
             heard[self.next] = Some(format!("{address}: {}", reason(&status)));
-            if self.stays {
-                sleep(PAUSE).await;
-                continue;
+
+            let cause = Reason::of(&status);
+            let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
+            may_have_written |= may_write && cause != Some(Reason::Overloaded);
+            may_start_over = is_overload && !may_have_written;
+            let facts = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
+            let leader =
+                facts.get("leader_id").and_then(|id| id.parse::<usize>().ok()).filter(|_| !self.stays);
+            // An overloaded node that answers other calls is the right one. One that answers none may have lost its place.
+            if !self.stays && !facts.contains_key(EXPECTED_WAIT) {
+                self.turn_to(leader.map_or(self.next + 1, |id| id.saturating_sub(1)));
             }
-            let leader = status
-                .get_details_error_info()
-                .and_then(|info| info.metadata.get("leader_id")?.parse::<usize>().ok());
-            self.turn_to(leader.map_or(self.next + 1, |id| id.saturating_sub(1)));
-            // Two nodes may name each other for a while.
-            if leader.is_none() || was_redirected {
-                sleep(PAUSE).await;
+            if is_overload {
+                let wait = self.pacing.overloaded();
+                // A last try that the deadline cuts short would turn a certain refusal into an unknown outcome.
+                if Instant::now() + wait + GRACE >= deadline {
+                    break;
+                }
+                sleep(wait).await;
+            } else if leader.is_none() || was_redirected {
+                // Two nodes may name each other for a while.
+                sleep_until(deadline.min(Instant::now() + self.pacing.search())).await;
             }
             was_redirected = leader.is_some();
         }
-        Err(CallError::Unknown(heard.into_iter().flatten().map(|line| format!("\n  {line}")).collect()))
+        let heard: String = heard.into_iter().flatten().map(|line| format!("\n  {line}")).collect();
+        Err(if may_start_over {
+            CallError::Refused(format!("{OVERLOADED}{heard}"))
+        } else {
+            CallError::Unknown(heard)
+        })
     }
+}
+
+async fn open(channel: Channel) -> Result<Response<Session>, Status> {
+    CallsClient::new(channel).open(proto::OpenRequest {}).await
 }
 
 /// The error of a call that no further try can help. `may_have_written`: an earlier try may have taken effect.
@@ -335,8 +414,8 @@ impl Client {
     pub fn call(&mut self, operation: &Operation, patience: Duration) -> Result<Outcome, CallError> {
         self.runtime.block_on(async {
             let deadline = Instant::now() + patience;
-            let session = self.connections.open(deadline).await?;
-            self.connections.call(session, operation, deadline).await
+            let attempt = |channel, session| once(channel, Some(session), operation.clone());
+            self.connections.call_in_new_session(deadline, operation.may_write(), attempt).await
         })
     }
 
@@ -352,17 +431,16 @@ impl Client {
     ) -> Result<proto::ListResponse, CallError> {
         self.runtime.block_on(async {
             let deadline = Instant::now() + patience;
-            let session = Some(self.connections.open(deadline).await?);
-            let list = |channel| async move {
+            let list = |channel, session| async move {
                 let request = proto::ListRequest {
                     prefix: prefix.into(),
                     after: after.map(Into::into),
                     limit: 0,
-                    session,
+                    session: Some(session),
                 };
                 Ok(KvClient::new(channel).list(request).await?.into_inner())
             };
-            self.connections.retry(deadline, false, list).await
+            self.connections.call_in_new_session(deadline, false, list).await
         })
     }
 
@@ -381,14 +459,11 @@ impl Client {
     /// # Errors
     /// It is not reached, or cannot write one.
     pub fn snapshot(&self, id: NodeId) -> Result<proto::SnapshotResponse, String> {
-        let (_, channel) = self
-            .connections
-            .channels
-            .get((id.0 as usize).wrapping_sub(1))
-            .ok_or("the config has no such node")?;
+        let place = Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len());
+        let channel = self.connections.channel(place.ok_or("the config has no such node")?, None);
         let written = self
             .runtime
-            .block_on(async { AdminClient::new(channel.clone()).snapshot(proto::SnapshotRequest {}).await });
+            .block_on(async { AdminClient::new(channel).snapshot(proto::SnapshotRequest {}).await });
         written.map(Response::into_inner).map_err(|status| reason(&status))
     }
 }

@@ -9,7 +9,7 @@
 use std::{
     hash::{BuildHasher, RandomState},
     path::PathBuf,
-    sync::Arc,
+    sync::{Arc, atomic::AtomicU64},
     time::{Duration, SystemTime},
 };
 
@@ -30,6 +30,7 @@ mod members;
 mod meta;
 mod event_loop;
 mod calls;
+mod backlog;
 mod disk;
 mod inbound;
 mod known;
@@ -87,6 +88,8 @@ struct Facts {
     config: Config,
     latest: Latest,
     places: Arc<Places>,
+    /// How many calls found the queue from the clients full.
+    queue_overflows: AtomicU64,
     id: NodeId,
     algorithm: String,
     node_config: Json,
@@ -182,6 +185,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         config: config.clone(),
         latest: latest.clone(),
         places: Places::new(places::MOST_CLIENTS, config.nodes.len() - 1),
+        queue_overflows: 0.into(),
         id,
         algorithm,
         node_config,

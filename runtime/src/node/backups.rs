@@ -52,7 +52,11 @@ impl Service {
             return Err(elsewhere());
         }
         let (reply, answer) = oneshot::channel();
-        self.node.asks.send(Ask { session: None, request, parent: None, reply }).await.map_err(|_| gone())?;
+        self.node
+            .asks
+            .send(Ask { session: None, request, parent: None, deadline: None, reply })
+            .await
+            .map_err(|_| gone())?;
         let is_answered = matches!(answer.await.map_err(|_| gone())??, (_, Some(Answer::Done(_))));
         if is_answered && self.place_in_chain().await? == before { Ok(()) } else { Err(elsewhere()) }
     }

@@ -10,7 +10,9 @@ use synod_runtime_driver::Context;
 use tokio::sync::oneshot;
 use tonic::Status;
 
+use super::backlog::Backlog;
 use crate::{
+    client::EXPECTED_WAIT,
     proto::Session,
     store::{Reason, answers_a_read},
 };
@@ -18,6 +20,10 @@ use crate::{
 /// This number of calls may wait at one node. It has as many sessions for clients without one, and gives them out in turn.
 pub(super) const MOST_CALLS: usize = 1_024;
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
+/// A node admits every call while fewer wait. Its estimate of the wait may be wrong, and these calls correct it.
+const LEAST_CALLS: usize = 32;
+/// An answer that comes after its client has given up shows that `LEAST_CALLS` are too many. This number then holds for a while.
+const LEAST_CALLS_IF_LATE: (usize, Duration) = (4, Duration::from_secs(10));
 /// The node remembers the latest write of this many clients, and then starts over.
 const MOST_CLIENTS: usize = 1 << 16;
 
@@ -26,6 +32,7 @@ pub(super) struct Ask {
     pub(super) session: Option<Session>,
     pub(super) request: String,
     pub(super) parent: Option<Context>,
+    pub(super) deadline: Option<Instant>,
     pub(super) reply: Reply,
 }
 
@@ -41,7 +48,18 @@ pub(super) struct Calls {
     waiting: HashMap<Caller, (Instant, Reply)>,
     /// The number of each client's latest write that was answered here. The algorithms ignore an earlier one in silence.
     latest: HashMap<ClientId, u64>,
+    backlog: Backlog,
+    last_late_answer: Option<Instant>,
     pub(super) answered: u64,
+    /// The calls that were refused for overload, and those that were dropped because their clients had given up.
+    pub(super) refused: u64,
+    pub(super) expired: u64,
+}
+
+/// The refusal of a try that the algorithm has not seen.
+pub(super) fn overloaded(why: &str, expected_wait: Option<Duration>) -> Status {
+    let why = format!("this node is overloaded: {why}. This try has not taken effect; try again later");
+    Reason::Overloaded.status(why, expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string())))
 }
 
 /// A session as the metadata of an error.
@@ -55,7 +73,20 @@ fn session_of(caller: Caller) -> Session {
 
 impl Calls {
     pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Calls {
-        Calls { id, disk, numbers, slot: 0, waiting: HashMap::new(), latest: HashMap::new(), answered: 0 }
+        let (waiting, latest, backlog) = (HashMap::new(), HashMap::new(), Backlog::new(Instant::now()));
+        Calls {
+            id,
+            disk,
+            numbers,
+            slot: 0,
+            waiting,
+            latest,
+            backlog,
+            last_late_answer: None,
+            answered: 0,
+            refused: 0,
+            expired: 0,
+        }
     }
 
     /// Makes a session that no other call has or had. Its client is one of a fixed set, so that the replicated table of sessions stays
@@ -77,32 +108,79 @@ impl Calls {
     }
 
     /// Lets a call wait, or refuses it.
-    pub(super) fn take(&mut self, session: Option<Session>, reply: Reply) -> Option<Caller> {
-        let Session { client, number } = session.unwrap_or_else(|| self.open());
-        let refusal = match number {
-            0 => Status::invalid_argument("the calls of a session are numbered from 1"),
-            _ if self.latest.get(&ClientId(client)).is_some_and(|latest| *latest > number) => {
-                let why = "this session is outdated: its client has used a higher number, so the call takes no effect now, and the result \
-                           of an earlier try is forgotten. Make a new call with a new session";
-                Reason::SessionOutdated.status(why, facts_of(Session { client, number }))
-            }
-            _ if self.waiting.len() >= MOST_CALLS => {
-                Status::resource_exhausted(format!("{MOST_CALLS} calls wait at this node; try again later"))
-            }
-            _ => {
-                let caller = Caller { client: ClientId(client), number, via: self.id };
-                // An earlier try of the same call ends without an answer.
-                if let Some((_, earlier)) = self.waiting.insert(caller, (Instant::now(), reply)) {
-                    let _ = earlier.send(Ok((session_of(caller), None)));
-                }
-                return Some(caller);
-            }
-        };
-        let _ = reply.send(Err(refusal));
-        None
+    pub(super) fn take(
+        &mut self,
+        session: Option<Session>,
+        deadline: Option<Instant>,
+        reply: Reply,
+        now: Instant,
+    ) -> Option<Caller> {
+        let left =
+            deadline.map_or(PATIENCE, |deadline| deadline.saturating_duration_since(now).min(PATIENCE));
+        if left.is_zero() || reply.is_closed() {
+            self.expired += 1;
+            let _ = reply.send(Err(Reason::NoAnswer.status("the call's deadline passed in the queue", [])));
+            return None;
+        }
+        let given = session.map(|session| self.caller(session));
+        if let Some(refusal) =
+            given.and_then(|it| self.misnumbered(it)).or_else(|| self.overload(given, left, now))
+        {
+            let _ = reply.send(Err(refusal));
+            return None;
+        }
+        // A refused call uses up no session, or refusals would outdate the sessions of other calls.
+        let session = session.unwrap_or_else(|| self.open());
+        let caller = self.caller(session);
+        self.backlog.on_admission(caller, now);
+        // An earlier try of the same call ends without an answer.
+        if let Some((_, earlier)) = self.waiting.insert(caller, (now, reply)) {
+            let _ = earlier.send(Ok((session, None)));
+        }
+        Some(caller)
     }
 
-    pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool {
+    fn caller(&self, Session { client, number }: Session) -> Caller {
+        Caller { client: ClientId(client), number, via: self.id }
+    }
+
+    fn misnumbered(&self, caller: Caller) -> Option<Status> {
+        if caller.number == 0 {
+            return Some(Status::invalid_argument("the calls of a session are numbered from 1"));
+        }
+        let why = "this session is outdated: its client has used a higher number, so the call takes no effect now, and the result \
+                   of an earlier try is forgotten. Make a new call with a new session";
+        let is_outdated = self.latest.get(&caller.client).is_some_and(|latest| *latest > caller.number);
+        is_outdated.then(|| Reason::SessionOutdated.status(why, facts_of(session_of(caller))))
+    }
+
+    /// Refuses a call that finds no place, or that would wait for more than half of the time that it has `left`. The other half is the
+    /// margin for errors of the estimate.
+    fn overload(&mut self, caller: Option<Caller>, left: Duration, now: Instant) -> Option<Status> {
+        let expected_wait = self.backlog.expected_wait(now);
+        let was_late = self.last_late_answer.is_some_and(|then| now - then < LEAST_CALLS_IF_LATE.1);
+        let least = if was_late { LEAST_CALLS_IF_LATE.0 } else { LEAST_CALLS };
+        let why = match expected_wait {
+            _ if self.waiting.len() >= MOST_CALLS => format!("{MOST_CALLS} calls wait"),
+            _ if self.waiting.len() < least => return None,
+            // A further try of an open call adds no work, and has waited already.
+            _ if caller.is_some_and(|caller| self.backlog.contains(caller)) => return None,
+            Some(wait) if wait > left / 2 => {
+                format!("the call would wait for {} of its {} ms", wait.as_millis(), left.as_millis())
+            }
+            _ => return None,
+        };
+        self.refused += 1;
+        self.backlog.on_refusal();
+        Some(overloaded(&why, expected_wait))
+    }
+
+    pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>, now: Instant) -> bool {
+        let is_awaited = self.waiting.get(&caller).is_some_and(|(_, reply)| !reply.is_closed());
+        if !is_awaited && matches!(answer, Answer::Done(_)) && self.backlog.contains(caller) {
+            self.last_late_answer = Some(now);
+        }
+        self.backlog.on_answer(caller, now);
         // Reads leave no mark in the replicated sessions, so an earlier call is still answered after them.
         if matches!(&answer, Answer::Done(json) if !answers_a_read(json)) {
             if self.latest.len() == MOST_CLIENTS {
@@ -116,15 +194,16 @@ impl Calls {
         reply.send(Ok((session_of(caller), Some(answer)))).is_ok()
     }
 
-    pub(super) fn fail(&mut self, caller: Caller, status: Status) {
+    pub(super) fn fail(&mut self, caller: Caller, status: Status, now: Instant) {
+        self.backlog.on_answer(caller, now);
         if let Some((_, reply)) = self.waiting.remove(&caller) {
             let _ = reply.send(Err(status));
         }
     }
 
     /// Ends the calls that took too long, and those whose clients have gone.
-    pub(super) fn expire(&mut self) {
-        let now = Instant::now();
+    pub(super) fn expire(&mut self, now: Instant) {
+        self.backlog.forget(PATIENCE, now);
         for (caller, (_, reply)) in
             self.waiting.extract_if(|_, (since, reply)| now - *since > PATIENCE || reply.is_closed())
         {
@@ -140,3 +219,6 @@ impl Calls {
         self.waiting.is_empty()
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -39,7 +39,8 @@ pub(super) enum Control {
     Disk(disk::Report),
     Status(oneshot::Sender<proto::StatusResponse>),
     Metrics(oneshot::Sender<Vec<Metric>>),
-    Open(oneshot::Sender<proto::Session>),
+    /// Asks for a new session, and for the leader that the node knows.
+    Open(oneshot::Sender<(proto::Session, Option<u64>)>),
     Snapshot(disk::Waiter),
     Stop,
     /// A peer refuses the data folder of this node.
@@ -68,10 +69,10 @@ impl Wire for Outputs {
         if let Answer::Done(json) = &answer
             && let Err(refusal) = self.burst.admit(json.len())
         {
-            self.calls.fail(caller, refusal);
+            self.calls.fail(caller, refusal, Instant::now());
             return false;
         }
-        self.calls.answer(caller, answer)
+        self.calls.answer(caller, answer, Instant::now())
     }
 }
 
@@ -88,6 +89,8 @@ pub(super) struct EventLoop {
     /// How many inputs of peers and of clients waited when the loop last looked.
     pub(super) queued: (usize, usize),
     stops_at: Option<Instant>,
+    /// The leader in the algorithm's view, at the last pulse.
+    leader: Option<u64>,
     pub(super) readiness: Readiness,
     pub(super) hand_over: Option<HandOver>,
 }
@@ -116,6 +119,7 @@ impl EventLoop {
             refused: 0,
             queued: (0, 0),
             stops_at: None,
+            leader: None,
         }
     }
 
@@ -155,7 +159,7 @@ impl EventLoop {
                 () = &mut timer, if due.is_some() && !is_busy => {}
                 () = tokio::task::yield_now(), if is_busy => {}
                 _ = pulse.tick() => {
-                    self.outputs.calls.expire();
+                    self.outputs.calls.expire(Instant::now());
                     let leads = self.machine.status().leads;
                     if std::mem::replace(&mut has_led, leads) != leads {
                         tracing::info!("{} {}", self.facts.id, if leads { "leads" } else { "leads no more" });
@@ -185,6 +189,7 @@ impl EventLoop {
 
     fn judge_readiness(&mut self) {
         let (status, peers) = (self.machine.status(), self.outputs.peers.reached());
+        self.leader = status.view["leader"].as_u64();
         for line in self.readiness.judge(&status, &peers, Instant::now()) {
             tracing::info!("{line}");
         }
@@ -225,7 +230,7 @@ impl EventLoop {
                 drop(answer.send(self.status()));
             }
             Control::Metrics(answer) => drop(answer.send(self.metrics())),
-            Control::Open(answer) => drop(answer.send(self.outputs.calls.open())),
+            Control::Open(answer) => drop(answer.send((self.outputs.calls.open(), self.leader))),
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
             Control::Stop => drop(self.stops_at.get_or_insert(Instant::now() + DRAIN)),
             Control::Refused(why) => return Err(self.meta.refuse(why)),
@@ -257,14 +262,14 @@ impl EventLoop {
         }
     }
 
-    fn ask(&mut self, Ask { session, request, parent, reply }: Ask) {
+    fn ask(&mut self, Ask { session, request, parent, deadline, reply }: Ask) {
         if self.stops_at.is_some() {
             return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));
         }
-        let Some(caller) = self.outputs.calls.take(session, reply) else { return };
+        let Some(caller) = self.outputs.calls.take(session, deadline, reply, Instant::now()) else { return };
         if let Err(why) = self.machine.request(self.now(), caller, &request, parent, &mut self.outputs) {
             let why = format!("this is no request of {}: {}", self.facts.algorithm, printable(&why));
-            self.outputs.calls.fail(caller, Status::invalid_argument(why));
+            self.outputs.calls.fail(caller, Status::invalid_argument(why), Instant::now());
         }
     }
 }

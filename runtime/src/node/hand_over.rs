@@ -44,12 +44,21 @@ impl EventLoop {
         let request = json!({ "transfer_leadership": to.0 }).to_string();
         let (reply, answer) = oneshot::channel();
         // A node with too many calls hands over all the same, and only misses a denial.
-        let _ = self.outputs.calls.take(Some(Session { client: client.0, number: 1 }), reply);
+        let _ = self.outputs.calls.take(
+            Some(Session { client: client.0, number: 1 }),
+            None,
+            reply,
+            Instant::now(),
+        );
         if self.machine.request(self.now(), caller, &request, None, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
             self.hand_over = Some(HandOver { to, until: Instant::now() + PATIENCE, answer });
         } else {
-            self.outputs.calls.fail(caller, Status::unimplemented("the algorithm has no transfer"));
+            self.outputs.calls.fail(
+                caller,
+                Status::unimplemented("the algorithm has no transfer"),
+                Instant::now(),
+            );
         }
     }
 

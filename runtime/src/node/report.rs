@@ -1,5 +1,5 @@
 //! The status and the metrics of a running node.
-use std::time::UNIX_EPOCH;
+use std::{sync::atomic::Ordering::Relaxed, time::UNIX_EPOCH};
 
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
@@ -58,6 +58,16 @@ impl EventLoop {
                 "synod_calls_answered_total",
                 "Calls of clients that got their result here.",
                 calls.answered,
+            ),
+            counter(
+                "synod_calls_refused_total",
+                "Calls that were refused for overload.",
+                calls.refused + self.facts.queue_overflows.load(Relaxed),
+            ),
+            counter(
+                "synod_calls_expired_total",
+                "Calls whose clients gave up before the algorithm saw them.",
+                calls.expired,
             ),
             counter("synod_messages_sent_total", "Messages that were queued for a peer.", peers.sent),
             counter(

@@ -8,16 +8,20 @@ use prost::Message;
 use serde_json::Value as Json;
 use synod_protocol::{Answer, NodeId};
 use synod_runtime_driver::Context;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{
+    mpsc::{self, error::TrySendError},
+    oneshot,
+};
 use tonic::{Request, Response, Status};
 
 use super::{
     Facts, ask,
-    calls::{Ask, facts_of},
+    calls::{Ask, facts_of, overloaded},
     event_loop::Control,
     known::Known,
 };
 use crate::{
+    client::LEADER,
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
     store::{self, Op, Reason},
 };
@@ -25,6 +29,7 @@ use crate::{
 mod codes;
 mod forward;
 pub(super) use codes::Codes;
+use codes::Deadline;
 use forward::Forwarder;
 
 type Answered<T> = Result<Response<T>, Status>;
@@ -94,15 +99,18 @@ fn parent<T>(request: &Request<T>) -> Option<Context> {
 }
 
 impl Services {
-    async fn json(
-        &self,
-        session: Option<Session>,
-        parent: Option<Context>,
-        request: String,
-    ) -> Result<String, Unanswered> {
+    async fn json(&self, of: &Request<impl Call>, request: String) -> Result<String, Unanswered> {
+        let deadline = of.extensions().get().map(|Deadline(deadline)| deadline.into_std());
+        let (session, parent) = (of.get_ref().session(), parent(of));
         let (reply, answer) = oneshot::channel();
-        let busy = |_| Status::resource_exhausted("this node cannot keep up; try again later");
-        self.asks.try_send(Ask { session, request, parent, reply }).map_err(busy)?;
+        let busy = |error| match error {
+            TrySendError::Closed(_) => gone(),
+            TrySendError::Full(_) => {
+                self.facts.queue_overflows.fetch_add(1, Relaxed);
+                overloaded("its queue is full", None)
+            }
+        };
+        self.asks.try_send(Ask { session, request, parent, deadline, reply }).map_err(busy)?;
         match answer.await.map_err(|_| gone())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
             (session, Some(Answer::Elsewhere(hint))) => Err(Unanswered::Elsewhere(session, hint)),
@@ -141,7 +149,7 @@ impl Services {
         let wraps = self.shared.wraps.load(Relaxed);
         while let Some(request) = next {
             for is_wrapped in [wraps, !wraps] {
-                match self.json(of.get_ref().session(), parent(of), request.to_json(is_wrapped)).await {
+                match self.json(of, request.to_json(is_wrapped)).await {
                     Err(Unanswered::Failed(status)) if status.message().starts_with("this is no request") => {
                     }
                     answer => {
@@ -198,6 +206,14 @@ impl Services {
             request.get_mut().set_session(session);
             // The box keeps the state of this rare path out of the future of every call.
             match Box::pin(self.shared.forwarder.forward(config, leader.id, path, request)).await {
+                // This node's algorithm has seen the call, so the leader's promise that nothing took effect does not carry over.
+                Ok(Err(status)) if Reason::of(&status) == Some(Reason::Overloaded) => {
+                    let why = format!(
+                        "the leader, {}, is overloaded; try again later, with the call's session",
+                        leader.id
+                    );
+                    (Reason::LeaderOverloaded, why)
+                }
                 Ok(answer) => return answer,
                 Err(why) => {
                     (Reason::NoLeader, format!("{id} does not lead, and cannot reach {}: {why}", leader.id))
@@ -306,22 +322,27 @@ impl Admin for Services {
 #[tonic::async_trait]
 impl Calls for Services {
     async fn open(&self, _: Request<proto::OpenRequest>) -> Answered<Session> {
-        ask(&self.control, Control::Open).await.map(Response::new).ok_or_else(gone)
+        let (session, leader) = ask(&self.control, Control::Open).await.ok_or_else(gone)?;
+        let mut response = Response::new(session);
+        if let Some(leader) = leader {
+            response.metadata_mut().insert(LEADER, leader.into());
+        }
+        Ok(response)
     }
 
     async fn call(&self, request: Request<proto::CallRequest>) -> Answered<proto::CallResponse> {
-        let proto::CallRequest { json, session } = request.get_ref();
+        let json = &request.get_ref().json;
         let limited = match self.check_upgraded().await {
             Ok(()) => store::limited(json),
             Err(not_upgraded) if store::needs_names(json) => return Err(not_upgraded),
             Err(_) => None,
         };
         let is_rewritten = limited.is_some();
-        let mut answer = self.json(*session, parent(&request), limited.unwrap_or_else(|| json.clone())).await;
+        let mut answer = self.json(&request, limited.unwrap_or_else(|| json.clone())).await;
         if is_rewritten
             && matches!(&answer, Err(Unanswered::Failed(it)) if it.message().starts_with("this is no request"))
         {
-            answer = self.json(*session, parent(&request), json.clone()).await;
+            answer = self.json(&request, json.clone()).await;
         }
         self.or_forward(answer.map(|json| proto::CallResponse { json }), "/synod.v1.Calls/Call", request)
             .await

@@ -18,9 +18,13 @@ pub(crate) enum Reason {
     ValueTooLong,
     KeyCollides,
     NotUpgraded,
+    /// The node has not handed this try to its algorithm.
+    Overloaded,
+    /// The leader has refused a forwarded call. The node that forwarded it may have led when it took the call.
+    LeaderOverloaded,
 }
 
-const ALL: [(Reason, &str, Code); 10] = [
+const ALL: [(Reason, &str, Code); 12] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -31,6 +35,8 @@ const ALL: [(Reason, &str, Code); 10] = [
     (Reason::ValueTooLong, "VALUE_TOO_LONG", Code::ResourceExhausted),
     (Reason::KeyCollides, "KEY_COLLIDES", Code::AlreadyExists),
     (Reason::NotUpgraded, "NOT_UPGRADED", Code::FailedPrecondition),
+    (Reason::Overloaded, "OVERLOADED", Code::ResourceExhausted),
+    (Reason::LeaderOverloaded, "LEADER_OVERLOADED", Code::ResourceExhausted),
 ];
 
 impl Reason {

@@ -197,7 +197,7 @@ async fn witness(shared: Arc<Shared>, mut connections: Connections, pace: Durati
         let put = Operation::Put { key: key.to_string(), value: key.to_string() };
         match connections.call(session, &put, Instant::now() + PATIENCE).await {
             Ok(_) => keys.push(key),
-            Err(CallError::Refused(_)) if keys.is_empty() => return None,
+            Err(error @ CallError::Refused(_)) if keys.is_empty() && !error.is_overload() => return None,
             Err(_) => session = shared.new_session(),
         }
     }

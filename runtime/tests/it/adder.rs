@@ -62,10 +62,13 @@ impl Node for Adder {
         Adder { id, sum: Stable::recovered(sum), heard: 0, fired: 0 }
     }
 
-    /// The node sends a client who asks for 0 to n2.
+    /// The node sends a client who asks for 0 to n2, and never answers one who asks for the greatest number.
     fn on_request(&mut self, from: Caller, number: &u64, out: &mut Effects<Self>) {
         if *number == 0 {
             return out.redirect(from, Some(NodeId(2)));
+        }
+        if *number == u64::MAX {
+            return;
         }
         self.sum.write(*number, out);
         out.send(NodeId(2), Note::Late(from));

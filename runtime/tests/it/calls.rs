@@ -10,7 +10,10 @@ use tonic::{
 };
 use tonic_types::StatusExt;
 
-use crate::served::{channel, config, started};
+use crate::{
+    overload::refusal,
+    served::{channel, config, started},
+};
 
 /// A leader that answers with what it has got.
 struct Echo;
@@ -27,6 +30,9 @@ impl Calls for Echo {
         if number == 2 {
             return Err(Status::aborted("the leader says no"));
         }
+        if number == 3 {
+            return Err(refusal(Code::ResourceExhausted, "OVERLOADED", &[]));
+        }
         let json = format!(
             "{client} {number} {} {} {}",
             has("synod-forward"),
@@ -37,11 +43,11 @@ impl Calls for Echo {
     }
 }
 
-fn run<T>(future: impl Future<Output = T>) -> T {
+pub(crate) fn run<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(future)
 }
 
-fn request(
+pub(crate) fn request(
     json: &str,
     session: Option<(u32, u64)>,
     metadata: &[(&'static str, &str)],
@@ -54,7 +60,7 @@ fn request(
     request
 }
 
-fn told(status: Status) -> (Code, String) {
+pub(crate) fn told(status: Status) -> (Code, String) {
     (status.code(), status.get_details_error_info().map(|info| info.reason).unwrap_or_default())
 }
 
@@ -75,6 +81,8 @@ fn a_follower_forwards_a_call_once() {
         let answer = call(Some((7, 1)), &[("tracestate", "a=b"), ("grpc-timeout", "1H")]).await;
         assert_eq!(answer.as_deref(), Ok("7 1 never a=b 10100000u"));
         assert_eq!(call(Some((7, 2)), &[]).await, Err((Code::Aborted, String::new())));
+        let overloaded = call(Some((7, 3)), &[]).await;
+        assert_eq!(overloaded, Err((Code::ResourceExhausted, "LEADER_OVERLOADED".into())));
         assert!(call(None, &[]).await.is_ok(), "the call has the session that the follower gave it");
         let redirected = call(None, &[("synod-forward", "never")]).await;
         assert_eq!(redirected, Err((Code::FailedPrecondition, "NOT_LEADER".into())));

@@ -8,6 +8,7 @@ mod config;
 mod served;
 mod hostile;
 mod calls;
+mod overload;
 mod health;
 mod restore;
 mod signing;

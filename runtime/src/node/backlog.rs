@@ -1,0 +1,99 @@
+//! Admission control: measures how fast the algorithm works off its calls, and says when a new one would miss its deadline.
+//!
+//! The node measures in *rounds*. A round watches the calls that were open at its start, and ends when all are answered, or after
+//! [`ROUND`] if some are. Later calls do not count, so quick reads cannot hide a queue of writes. A round that leaves calls over shows
+//! a standing queue, and only then does the node refuse calls. A burst that drains at once shows none, and a stall ends no round.
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
+
+use synod_protocol::Caller;
+
+const ROUND: Duration = Duration::from_millis(100);
+/// An overload is over this long after the last round that showed it. A round that lasts as long was a stall, and does not count.
+const MEMORY: Duration = Duration::from_secs(1);
+/// The backlog counts no more calls than this, which bounds its memory.
+const MOST_OPEN: usize = 1 << 14;
+
+/// The calls that the algorithm has taken and not answered. A call whose client has gone still counts, because its work is still done.
+pub(super) struct Backlog {
+    /// When each call was admitted, and in which round.
+    open: HashMap<Caller, (Instant, u64)>,
+    round: Round,
+    /// The time and the answers of the past rounds, each round weighing a quarter less than the next. Answers come in batches, so one
+    /// round alone says little.
+    busy: Duration,
+    answers: f64,
+    overloaded_until: Instant,
+}
+
+struct Round {
+    number: u64,
+    began: Instant,
+    /// How many of the watched calls are still open, and how many are answered.
+    left: usize,
+    answered: u32,
+    last_answer: Instant,
+    has_refused: bool,
+}
+
+impl Round {
+    fn new(number: u64, left: usize, now: Instant) -> Round {
+        Round { number, began: now, left, answered: 0, last_answer: now, has_refused: false }
+    }
+}
+
+impl Backlog {
+    pub(super) fn new(now: Instant) -> Backlog {
+        let round = Round::new(0, 0, now);
+        Backlog { open: HashMap::new(), round, busy: Duration::ZERO, answers: 0.0, overloaded_until: now }
+    }
+
+    pub(super) fn contains(&self, caller: Caller) -> bool {
+        self.open.contains_key(&caller)
+    }
+
+    /// How long a new call would wait. `None`: no queue stands, or the queue does not move.
+    pub(super) fn expected_wait(&mut self, now: Instant) -> Option<Duration> {
+        let Round { number, began, left, answered, last_answer, has_refused } = self.round;
+        if left == 0 || (answered > 0 && now - began >= ROUND) {
+            let took = if left == 0 { last_answer } else { now } - began;
+            if answered > 0 && took < MEMORY {
+                self.busy = self.busy * 3 / 4 + took;
+                self.answers = self.answers * 0.75 + f64::from(answered);
+                // Refusals keep the queue short, and must not count as the end of the overload.
+                if left > 0 || has_refused {
+                    self.overloaded_until = last_answer + MEMORY;
+                }
+            }
+            self.round = Round::new(number + 1, self.open.len(), now);
+        }
+        (now < self.overloaded_until).then(|| self.busy.mul_f64(self.open.len() as f64 / self.answers))
+    }
+
+    pub(super) fn on_refusal(&mut self) {
+        self.round.has_refused = true;
+    }
+
+    pub(super) fn on_admission(&mut self, caller: Caller, now: Instant) {
+        if self.open.len() < MOST_OPEN {
+            self.open.entry(caller).or_insert((now, self.round.number));
+        }
+    }
+
+    pub(super) fn on_answer(&mut self, caller: Caller, now: Instant) {
+        if self.open.remove(&caller).is_some_and(|(_, round)| round < self.round.number) {
+            self.round.left -= 1;
+            self.round.answered += 1;
+            self.round.last_answer = now;
+        }
+    }
+
+    /// Forgets the calls that are older than `age`, because an algorithm may drop a call without an answer.
+    pub(super) fn forget(&mut self, age: Duration, now: Instant) {
+        for (_, (_, round)) in self.open.extract_if(|_, (since, _)| now - *since > age) {
+            self.round.left -= usize::from(round < self.round.number);
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! Admission control in virtual time, in front of an algorithm that answers 200 writes a second, in order.
+use std::collections::VecDeque;
+
+use super::*;
+
+const MS: Duration = Duration::from_millis(1);
+const PACE: u32 = 5;
+
+type Heard = oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>;
+
+struct Node {
+    calls: Calls,
+    now: Instant,
+    millis: u32,
+    is_stalled: bool,
+    /// The algorithm answers so many writes at once.
+    batch: u32,
+    log: VecDeque<(Caller, Instant)>,
+    /// The clients that still wait, with their deadlines.
+    clients: Vec<(Heard, Instant)>,
+    in_time: u32,
+    late: u32,
+}
+
+impl Node {
+    fn new() -> Node {
+        let (calls, log, clients) = (Calls::new(NodeId(1), 0, 1..1_000), VecDeque::new(), Vec::new());
+        Node {
+            calls,
+            now: Instant::now(),
+            millis: 0,
+            is_stalled: false,
+            batch: 1,
+            log,
+            clients,
+            in_time: 0,
+            late: 0,
+        }
+    }
+
+    fn offer(&mut self, session: Option<Session>, timeout: Duration) -> Result<Caller, Option<Reason>> {
+        let ((reply, mut heard), deadline) = (oneshot::channel(), self.now + timeout);
+        let Some(caller) = self.calls.take(session, Some(deadline), reply, self.now) else {
+            return Err(Reason::of(
+                &heard.try_recv().expect("it is told at once").expect_err("it is refused"),
+            ));
+        };
+        self.clients.push((heard, deadline));
+        Ok(caller)
+    }
+
+    fn write(&mut self, timeout: Duration) {
+        match self.offer(None, timeout) {
+            Ok(caller) => self.log.push_back((caller, self.now + timeout)),
+            Err(reason) => assert_eq!(reason, Some(Reason::Overloaded)),
+        }
+    }
+
+    fn answer(&mut self, caller: Caller) {
+        self.calls.answer(caller, Answer::Done("null".into()), self.now);
+    }
+
+    /// Offers `rate` writes a second, and before each write so many reads, which are answered at once.
+    fn run(&mut self, millis: u32, rate: u32, reads: u32, timeout: Duration) {
+        for _ in 0..millis {
+            (self.now, self.millis) = (self.now + MS, self.millis + 1);
+            let is_due = self.millis.is_multiple_of(PACE * self.batch) && !self.is_stalled;
+            for _ in 0..self.batch * u32::from(is_due) {
+                let Some((caller, deadline)) = self.log.pop_front() else { break };
+                self.answer(caller);
+                *if self.now < deadline { &mut self.in_time } else { &mut self.late } += 1;
+            }
+            self.clients.retain(|(_, deadline)| *deadline > self.now);
+            if self.millis.is_multiple_of(100) {
+                self.calls.expire(self.now);
+            }
+            for _ in (self.millis - 1) * rate / 1_000..self.millis * rate / 1_000 {
+                for _ in 0..reads {
+                    let _ = self.offer(None, timeout).map(|caller| self.answer(caller));
+                }
+                self.write(timeout);
+            }
+        }
+    }
+}
+
+#[test]
+fn three_times_the_load_keeps_the_rate_of_useful_answers() {
+    for (rate, reads, timeout) in
+        [(600, 0, 1_000), (600, 9, 1_000), (600, 0, 250), (600, 0, 100), (2_000, 0, 1_000)]
+    {
+        let mut node = Node::new();
+        node.run(10_000, rate, reads, timeout * MS);
+        // The node can answer 2,000 writes in this time.
+        assert!(node.in_time >= 1_600, "{} of {rate}/s, {reads} reads, {timeout} ms", node.in_time);
+        node.run(2_000, 100, reads, timeout * MS);
+        let before = (node.calls.refused, node.late);
+        node.run(2_000, 100, reads, timeout * MS);
+        assert_eq!((node.calls.refused, node.late), before, "the node recovers with the load");
+    }
+}
+
+#[test]
+fn answers_in_batches_do_not_mislead_the_estimate() {
+    for batch in [4, 13, 19, 22, 30] {
+        let mut node = Node { batch, ..Node::new() };
+        node.run(10_000, 600, 0, 1_000 * MS);
+        assert!(node.in_time >= 1_800, "{} in batches of {batch}", node.in_time);
+    }
+}
+
+#[test]
+fn calls_that_can_be_answered_in_time_are_not_refused() {
+    let mut node = Node::new();
+    node.run(5_000, 190, 0, 1_000 * MS);
+    node.run(100, 8_000, 0, PATIENCE);
+    node.run(5_000, 10, 0, PATIENCE);
+    node.run(PACE, 0, 0, PATIENCE);
+    assert_eq!((node.calls.refused, node.late, node.in_time), (0, 0, 1_800));
+}
+
+#[test]
+fn a_stall_is_no_overload_until_all_places_are_taken() {
+    let mut node = Node::new();
+    node.run(1_000, 100, 0, 1_000 * MS);
+    node.is_stalled = true;
+    node.run(3_000, 190, 0, 1_000 * MS);
+    assert_eq!(node.calls.refused, 0);
+    node.run(1_500, 2_000, 0, PATIENCE);
+    assert_eq!(node.calls.len(), MOST_CALLS);
+    assert!(node.calls.refused > 0);
+}
+
+#[test]
+fn calls_that_the_algorithm_has_dropped_do_not_shut_out_new_ones() {
+    let mut node = Node::new();
+    node.is_stalled = true;
+    node.run(3_000, 900, 0, 1_000 * MS);
+    node.log.clear();
+    node.is_stalled = false;
+    node.run(1_100, 0, 0, MS);
+    node.run(12_000, 190, 0, 1_000 * MS);
+    assert_eq!((node.calls.refused, node.late), (0, 0));
+}
+
+#[test]
+fn a_further_try_of_an_open_call_is_admitted() {
+    let mut node = Node::new();
+    node.run(3_000, 600, 0, 1_000 * MS);
+    let (open, _) = *node.log.back().expect("calls are open");
+    assert_eq!(node.offer(Some(Session { client: 7, number: 1 }), 100 * MS), Err(Some(Reason::Overloaded)));
+    assert_eq!(node.offer(Some(session_of(open)), 100 * MS), Ok(open));
+}
+
+#[test]
+fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
+    let mut node = Node::new();
+    assert_eq!(node.offer(None, Duration::ZERO), Err(Some(Reason::NoAnswer)));
+    let (reply, _) = oneshot::channel();
+    assert_eq!(node.calls.take(None, None, reply, node.now), None, "its client has gone");
+    assert_eq!((node.calls.expired, node.calls.len()), (2, 0));
+}

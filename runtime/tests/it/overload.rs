@@ -1,0 +1,150 @@
+//! A node refuses calls that it has no room for, and the client knows whether its call may have taken effect.
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex},
+    thread,
+    time::Duration,
+};
+
+use synod_runtime::{
+    CallError, Client, Operation, Outcome,
+    proto::{
+        CallRequest, CallResponse, OpenRequest, Session,
+        calls_client::CallsClient,
+        calls_server::{Calls, CallsServer},
+    },
+};
+use tokio::task::JoinSet;
+use tonic::{
+    Code, Request, Response, Status,
+    transport::{Server, server::TcpIncoming},
+};
+use tonic_types::{ErrorDetails, StatusExt};
+
+use crate::{
+    calls::{request, run, told},
+    served::{channel, config, goes_on, started},
+};
+
+pub(crate) fn refusal(code: Code, reason: &str, facts: &[(&str, &str)]) -> Status {
+    let facts: HashMap<_, _> = facts.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
+    Status::with_error_details(code, "no", ErrorDetails::with_error_info(reason, "synod", facts))
+}
+
+fn overloaded() -> Status {
+    refusal(Code::ResourceExhausted, "OVERLOADED", &[("expected_wait_ms", "600")])
+}
+
+#[test]
+fn a_full_node_refuses_a_call_which_then_has_no_effect() {
+    let config = config("full", false);
+    let mut client = started(&config);
+    run(async {
+        let mut open = JoinSet::new();
+        for _ in 0..5 {
+            let calls = CallsClient::new(channel(&config, None));
+            for mut calls in vec![calls; 205] {
+                open.spawn(async move { calls.call(request(&u64::MAX.to_string(), None, &[])).await });
+            }
+        }
+        let refused = (Code::ResourceExhausted, "OVERLOADED".to_owned());
+        let first = open.join_next().await.expect("calls are open").expect("it does not panic");
+        assert_eq!(first.map(drop).map_err(told), Err(refused.clone()), "one of 1,025 calls has no place");
+        let added = CallsClient::new(channel(&config, None)).call(request("100", None, &[])).await;
+        assert_eq!(added.map(drop).map_err(told), Err(refused));
+    });
+    goes_on(&mut client);
+}
+
+/// The node that got each try, and the number of the try's session.
+type Tries = Arc<Mutex<Vec<(usize, u64)>>>;
+
+/// One of two nodes that name n2 as their leader, and answer the tries of both as the script says.
+struct Scripted {
+    id: usize,
+    script: fn(usize) -> Option<Status>,
+    tries: Tries,
+}
+
+#[tonic::async_trait]
+impl Calls for Scripted {
+    async fn open(&self, _: Request<OpenRequest>) -> Result<Response<Session>, Status> {
+        let number = 1 + self.tries.lock().expect("no thread panics").len() as u64;
+        let mut response = Response::new(Session { client: 7, number });
+        response.metadata_mut().insert("synod-leader", 2.into());
+        Ok(response)
+    }
+
+    async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
+        if !request.metadata().contains_key("grpc-timeout") {
+            return Err(Status::invalid_argument("the try has no deadline"));
+        }
+        let mut tries = self.tries.lock().expect("no thread panics");
+        tries.push((self.id, request.get_ref().session.unwrap_or_default().number));
+        (self.script)(tries.len()).map_or(Ok(Response::new(CallResponse { json: "1".into() })), Err)
+    }
+}
+
+fn call(
+    test: &str,
+    seconds: u64,
+    script: fn(usize) -> Option<Status>,
+) -> (Result<Outcome, CallError>, Vec<(usize, u64)>) {
+    let (config, tries) = (config(test, false), Tries::default());
+    for (member, id) in config.nodes.iter().zip(1..) {
+        let port = std::net::TcpListener::bind(&member.address).expect("it is free");
+        port.set_nonblocking(true).expect("it is a socket");
+        let service = CallsServer::new(Scripted { id, script, tries: tries.clone() });
+        thread::spawn(|| {
+            run(async {
+                let port =
+                    TcpIncoming::from(tokio::net::TcpListener::from_std(port).expect("it is a socket"));
+                Server::builder().add_service(service).serve_with_incoming(port).await
+            })
+        });
+    }
+    let mut client = Client::new(&config).expect("it needs no certificate");
+    let result = client.call(&Operation::Call("1".into()), Duration::from_secs(seconds));
+    let tries = tries.lock().expect("no thread panics").clone();
+    (result, tries)
+}
+
+#[test]
+fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
+    let (result, tries) = call("starts-over", 60, |tries| match tries {
+        1 | 2 | 4 => Some(overloaded()),
+        3 => Some(refusal(Code::FailedPrecondition, "NOT_LEADER", &[("leader_id", "1")])),
+        5 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[])),
+        _ => None,
+    });
+    assert_eq!(result, Ok(Outcome::Json("1".into())));
+    // The client stays with a node that answers other calls, and keeps its session from the redirect on.
+    assert_eq!(tries, [(2, 1), (2, 2), (2, 3), (1, 3), (1, 3), (2, 3)]);
+}
+
+#[test]
+fn a_call_whose_tries_were_all_refused_has_not_taken_effect() {
+    // On a busy machine the deadline may cut a try short, and then the outcome is rightly unknown.
+    let mut calls = (0..5).map(|_| call("all-refused", 1, |_| Some(overloaded())));
+    let (_, tries) =
+        calls.find(|(result, _)| result.as_ref().is_err_and(CallError::is_overload)).expect("it is refused");
+    assert!(tries.len() <= 7, "the waits double from 10 ms or more: {tries:?}");
+}
+
+#[test]
+fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
+    let forwarded = |_| Some(refusal(Code::ResourceExhausted, "LEADER_OVERLOADED", &[]));
+    let lost = |tries| Some(if tries == 1 { Status::unavailable("no") } else { overloaded() });
+    for script in [forwarded, lost] {
+        let (result, tries) = call("unknown", 1, script);
+        assert!(matches!(result, Err(CallError::Unknown(_) | CallError::Unreachable(_))), "{result:?}");
+        assert!(tries.iter().all(|(_, number)| *number == 1), "the session stays: {tries:?}");
+    }
+}
+
+#[test]
+fn a_long_election_fails_no_call() {
+    let leaderless = |tries| (tries <= 20).then(|| refusal(Code::Unavailable, "NOT_LEADER", &[]));
+    let (result, tries) = call("election", 60, leaderless);
+    assert_eq!((result, tries.len()), (Ok(Outcome::Json("1".into())), 21));
+}
