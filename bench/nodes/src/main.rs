@@ -1,4 +1,5 @@
-//! `synod-bench-nodes synod|etcd ADDRESS put|get CLIENTS SECONDS` prints the rate and the latencies as JSON.
+//! `synod-bench-nodes synod|etcd ADDRESS put|get CLIENTS SECONDS` prints the rate and the latencies as JSON. In place of CLIENTS,
+//! `500/s` offers that rate in an open loop: see `open_loop.rs`.
 //!
 //! Both stores have the key in field 1 of a request and the value in field 2, so they get the same bytes. The clients speak HTTP/2
 //! directly, to leave as much of the machine as they can to the servers.
@@ -7,8 +8,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use h2::client::SendRequest;
-use http::{Request, Uri};
+use http::{HeaderMap, Request, Uri};
 use tokio::net::TcpStream;
+
+mod open_loop;
 
 const KEYS: u64 = 10_000;
 const VALUE: [u8; 100] = [b'v'; 100];
@@ -17,7 +20,7 @@ const MOST_CONNECTIONS: usize = 4;
 fn main() -> Result<()> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [store, address, operation, clients, seconds] = &words[..] else {
-        bail!("usage: synod-bench-nodes synod|etcd ADDRESS put|get CLIENTS SECONDS");
+        bail!("usage: synod-bench-nodes synod|etcd ADDRESS put|get CLIENTS|RATE/s SECONDS");
     };
     let method = match (&**store, &**operation) {
         ("synod", "put") => "synod.v1.Kv/Put",
@@ -28,7 +31,10 @@ fn main() -> Result<()> {
     };
     let (uri, time) =
         (format!("http://{address}/{method}").parse()?, Duration::from_secs_f64(seconds.parse()?));
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    if let Some(rate) = clients.strip_suffix("/s") {
+        return runtime.block_on(open_loop::offer(address, uri, operation == "put", rate.parse()?, time));
+    }
     let mut latencies = runtime.block_on(load(address, uri, operation == "put", clients.parse()?, time))?;
     latencies.sort();
     let millis = |percent: usize| latencies[latencies.len() * percent / 100].as_secs_f64() * 1e3;
@@ -37,15 +43,21 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duration) -> Result<Vec<Duration>> {
+async fn connect(address: &str, count: usize) -> Result<Vec<SendRequest<Bytes>>> {
     let mut connections = Vec::new();
-    for _ in 0..clients.min(MOST_CONNECTIONS) {
+    for _ in 0..count {
         let socket = TcpStream::connect(address).await?;
         socket.set_nodelay(true)?;
         let (sender, connection) = h2::client::handshake(socket).await?;
         tokio::spawn(connection);
         connections.push(sender);
     }
+    Ok(connections)
+}
+
+/// Any call that fails ends the measurement.
+async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duration) -> Result<Vec<Duration>> {
+    let connections = connect(address, clients.min(MOST_CONNECTIONS)).await?;
     let ends = Instant::now() + time;
     let client = |number: usize| {
         let (sender, uri) = (connections[number % connections.len()].clone(), uri.clone());
@@ -54,7 +66,8 @@ async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duratio
             while Instant::now() < ends {
                 let key = (number + latencies.len() * clients) as u64 * 7_919 % KEYS;
                 let began = Instant::now();
-                call(sender.clone(), &uri, message(key, puts)).await?;
+                let headers = call(sender.clone(), &uri, message(key, puts), None).await?;
+                ensure!(status(&headers)? == "0", "a call failed: {headers:?}");
                 latencies.push(began.elapsed());
             }
             anyhow::Ok(latencies)
@@ -80,17 +93,28 @@ fn message(key: u64, has_value: bool) -> Bytes {
     bytes.into()
 }
 
-/// Any call that fails ends the measurement.
-async fn call(sender: SendRequest<Bytes>, uri: &Uri, message: Bytes) -> Result<()> {
-    let request =
-        Request::post(uri).header("content-type", "application/grpc").header("te", "trailers").body(())?;
-    let (response, mut body) = sender.ready().await?.send_request(request, false)?;
+/// Returns the headers that have the call's status.
+async fn call(
+    sender: SendRequest<Bytes>,
+    uri: &Uri,
+    message: Bytes,
+    deadline: Option<Instant>,
+) -> Result<HeaderMap> {
+    let mut sender = sender.ready().await?;
+    let mut request = Request::post(uri).header("content-type", "application/grpc").header("te", "trailers");
+    if let Some(deadline) = deadline {
+        let left = deadline.saturating_duration_since(Instant::now());
+        request = request.header("grpc-timeout", format!("{}m", left.as_millis()));
+    }
+    let (response, mut body) = sender.send_request(request.body(())?, false)?;
     body.send_data(message, true)?;
     let (head, mut body) = response.await?.into_parts();
     while let Some(chunk) = body.data().await {
         body.flow_control().release_capacity(chunk?.len())?;
     }
-    let headers = body.trailers().await?.unwrap_or(head.headers);
-    ensure!(headers.get("grpc-status").context("no status")? == "0", "a call failed: {headers:?}");
-    Ok(())
+    Ok(body.trailers().await?.unwrap_or(head.headers))
+}
+
+fn status(headers: &HeaderMap) -> Result<&str> {
+    Ok(headers.get("grpc-status").context("no status")?.to_str()?)
 }
