@@ -1,0 +1,199 @@
+//! Remote calls under overload. The algorithm is the crate `synod-rpc`; here is what the lab needs to test it.
+//!
+//! | file | what it has |
+//! |---|---|
+//! | `clients.rs` | the promise to clients |
+//! | `situations.rs` | the settings that a sweep draws, and the situations that it should reach |
+//! | `meter.rs` | the columns of `synod measure` |
+//! | `spans.rs` | a span for each attempt |
+//! | `scopes.rs` | what the model checker explores |
+//! | `conform.rs` | steps as actions of the specs in `tla/rpc` |
+use std::time::Duration;
+
+use synod_protocol::{Algorithm, ClientId, NodeId, Nodes, Note};
+use synod_rpc::{
+    Config, Earning, History, Message, Outcome, Rpc, RpcEvent, Semantics, View, Watch, Work, policies::Jitter,
+};
+use synod_simulator::{Draws, Predicates, Sometimes, Tolerance};
+use synod_telemetry::Narrator;
+
+use crate::{
+    Invariants, Node, Promise, Simulated, Usual,
+    film::{Captions, Described, Holds, MOST_CELLS, Rank, Role, Roles, Row},
+    meter::Meter,
+    series::Series,
+};
+
+mod clients;
+mod situations;
+mod meter;
+mod spans;
+mod scopes;
+mod conform;
+
+/// Remote calls, as tests and the list of algorithms name them.
+#[derive(Debug)]
+pub struct RemoteCalls;
+
+impl Algorithm for RemoteCalls {
+    type Node = Rpc;
+
+    const NAME: &'static str = "rpc";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(nodes: u32) -> Config {
+        Config::new(nodes)
+    }
+
+    fn resized(config: &Config, nodes: u32) -> Config {
+        Config { nodes, layers: config.layers.min(nodes.saturating_sub(1)), ..config.clone() }
+    }
+
+    fn validate(config: &Config, nodes: u32) -> Result<(), String> {
+        if config.nodes != nodes {
+            return Err(format!(
+                "the setting `nodes` is {}: give the size of the cluster, {nodes}",
+                config.nodes
+            ));
+        }
+        config.validate()
+    }
+}
+
+impl Simulated for RemoteCalls {
+    fn request(_: ClientId, _: u64, _: &mut Draws) -> Work {
+        Work
+    }
+
+    fn promise() -> Promise<Rpc> {
+        clients::promise()
+    }
+
+    fn invariants() -> Box<dyn Invariants<Rpc>> {
+        Box::new(Watch::default())
+    }
+
+    fn properties(config: &Config) -> &'static [&'static str] {
+        History::properties(config)
+    }
+
+    fn takes_effect(outcome: &Outcome) -> bool {
+        outcome.is_ok()
+    }
+
+    /// Every call ends, and gives its permits back.
+    fn unsettled(node: &Rpc) -> Option<String> {
+        let (calls, permits) = (node.view().calls, node.permits());
+        (calls > 0 || permits > 0).then(|| format!("has {calls} calls open and {permits} permits in use"))
+    }
+
+    /// No node can take the place of another one.
+    fn tolerance(nodes: u32) -> Tolerance {
+        Tolerance { needed: Some(nodes), ..Tolerance::default() }
+    }
+
+    /// Faults prefer servers at work, because the semantics differ in what a crash does to that work.
+    fn is_favourite(node: &Rpc) -> bool {
+        node.view().running > 0
+    }
+
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+        situations::drawn_config(nodes, draws)
+    }
+
+    /// The usual settings are made to collapse, so real nodes get the remedies.
+    fn real_config(nodes: u32) -> Config {
+        Config {
+            semantics: Semantics::ExactlyOnce,
+            deadline: Some(Duration::from_secs(2)),
+            backoff: Some(Jitter::Full),
+            backoff_waits: Duration::from_millis(50)..Duration::from_secs(1),
+            budget: Some(Earning::PerSuccess),
+            bulkhead: Some(1_000),
+            queue: Some(150),
+            ..Config::new(nodes)
+        }
+    }
+
+    fn sometimes() -> Box<dyn Sometimes<Rpc>> {
+        Box::new(situations::Situations::default())
+    }
+
+    fn meter(config: &Config) -> Option<Box<dyn Meter<Rpc>>> {
+        Some(Box::new(meter::Figures::new(config)))
+    }
+
+    /// The attempts that matter are those of the callers, and not those of the clients.
+    fn count(event: &RpcEvent, series: &mut Series) {
+        match event {
+            RpcEvent::Attempted { .. } => series.add("attempts", 1),
+            RpcEvent::Executed { .. } => series.add("executed", 1),
+            _ => {}
+        }
+    }
+
+    fn predicates() -> Predicates<Rpc> {
+        let works =
+            |nodes: Nodes<'_, Rpc>| nodes.iter().find(|(_, node)| Self::is_favourite(node)).map(|(id, _)| id);
+        Predicates::default().with("server_works", works)
+    }
+
+    const KINDS: &'static [&'static str] = &["Try", "Answer"];
+
+    fn label(message: &Message) -> String {
+        message.to_string()
+    }
+
+    fn describe(event: &RpcEvent) -> Note {
+        event.describe()
+    }
+
+    fn ask(_: &Work) -> String {
+        "work".into()
+    }
+
+    fn say(outcome: &Outcome) -> String {
+        outcome.map_or_else(|why| why.as_str().into(), |receipt| receipt.to_string())
+    }
+
+    fn typed(_: ClientId, text: &str) -> Result<Work, String> {
+        if text.trim() == "work" { Ok(Work) } else { Err("work".into()) }
+    }
+
+    fn captions() -> Option<Box<dyn Captions<Rpc>>> {
+        Some(Box::new(Described::<Rpc> {
+            request: |work| Some(Self::ask(work)),
+            response: |outcome| Some(Self::say(outcome)),
+            ..Described::by(Self::describe)
+        }))
+    }
+
+    fn roles() -> Option<Box<dyn Roles<Rpc>>> {
+        Some(Box::new(|_: NodeId, view: &View| match view {
+            View { is_server: true, queued: 100.., .. } => Role::new("server with a backlog", Rank::Tries),
+            View { is_server: true, .. } => Role::new("server", Rank::Plain),
+            View { tripped: 0, .. } => Role::new("caller", Rank::Plain),
+            View { .. } => Role::new("caller with an open breaker", Rank::Waits),
+        }))
+    }
+
+    fn holds() -> Option<Box<dyn Holds<Rpc>>> {
+        Some(Box::new(|node: &Rpc| {
+            let View { is_server, calls, queued, .. } = node.view();
+            vec![match is_server {
+                true => Row::list("queue", node.queued().take(MOST_CELLS)).out_of(queued as usize),
+                false => Row::list("open calls", [calls]),
+            }]
+        }))
+    }
+
+    const LECTURE: &'static str = include_str!("lecture.toml");
+
+    fn narrator() -> Box<dyn Narrator<Rpc>> {
+        Box::new(spans::Attempts::default())
+    }
+
+    fn usual() -> Usual {
+        Usual { nodes: 3, operations: 1_000, sim_time: Duration::from_secs(20), ..Usual::default() }
+    }
+}

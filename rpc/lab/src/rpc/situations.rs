@@ -1,0 +1,89 @@
+//! The settings that a sweep draws, and the situations that it should reach.
+use std::time::Duration;
+
+use synod_protocol::{Effect, Input, Nodes, Observer, Step, What};
+use synod_rpc::{
+    Config, Earning, Failure, Rpc, RpcEvent, Semantics, Service, Timer, Watch,
+    policies::{Circuit, Jitter, Order},
+};
+use synod_simulator::{Draws, Sometimes, Tally};
+
+/// Every queue is short enough to drain within a timeout. A sweep judges liveness, and so must not draw a system that collapses.
+pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    let ms = Duration::from_millis;
+    let (service_time, queue) = (ms(one_of(draws, &[1, 5, 20])), one_of(draws, &[1, 2, 8]));
+    let timeout = ms(one_of(draws, &[60, 200])) + service_time * 2 * queue;
+    let jitters = [Jitter::None, Jitter::Equal, Jitter::Full, Jitter::Decorrelated];
+    Config {
+        layers: one_of(draws, &[1, 1, 2, 3]).min(nodes.saturating_sub(1)),
+        semantics: one_of(draws, &[Semantics::AtLeastOnce, Semantics::AtMostOnce, Semantics::ExactlyOnce]),
+        fan_out: one_of(draws, &[1, 1, 1, 2]),
+        timeout,
+        attempts: one_of(draws, &[1, 2, 3, 3]),
+        deadline: one_of(draws, &[None, Some(timeout / 2), Some(timeout * 3)]),
+        backoff: maybe(draws, &jitters),
+        backoff_waits: ms(10)..ms(100),
+        budget: maybe(draws, &[Earning::PerSuccess, Earning::PerCall, Earning::Throttle]),
+        hedge_after: one_of(draws, &[None, None, None, Some(timeout / 4)]),
+        breaker: maybe(draws, &[2, 4]),
+        breaker_open_for: ms(one_of(draws, &[50, 400])),
+        breaker_probes: one_of(draws, &[1, 2]),
+        bulkhead: maybe(draws, &[4, 16]),
+        workers: one_of(draws, &[1, 2]),
+        service: one_of(draws, &[Service::Constant, Service::Exponential, Service::HeavyTailed]),
+        service_time,
+        queue: Some(queue),
+        order: one_of(draws, &[Order::OldestFirst, Order::NewestFirst]),
+        rate_limit: one_of(draws, &[None, None, Some(100)]),
+        ..Config::new(nodes)
+    }
+}
+
+fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
+    among[draws.below(among.len() as u64) as usize]
+}
+
+fn maybe<T: Copy>(draws: &mut Draws, among: &[T]) -> Option<T> {
+    draws.chance(0.5).then(|| one_of(draws, among))
+}
+
+/// The first three situations tell the semantics apart.
+#[derive(Debug, Default)]
+pub(super) struct Situations(Watch);
+
+impl Sometimes<Rpc> for Situations {
+    fn names(&self) -> &'static [&'static str] {
+        &[
+            "call_executed_twice",
+            "call_lost_in_a_crash",
+            "duplicate_answered_from_the_ledger",
+            "attempt_expired_in_the_queue",
+            "attempt_refused_as_overload",
+            "breaker_closed_again",
+            "hedge_sent",
+        ]
+    }
+
+    fn watch(&mut self, step: &Step<'_, Rpc>, nodes: Nodes<'_, Rpc>, tally: &mut Tally) {
+        // The run's own invariants report a violation.
+        let _ = self.0.observe(step, nodes);
+        let What::Handled { input, effects, .. } = &step.what else { return };
+        for effect in &**effects {
+            let Effect::Event(event) = effect else { continue };
+            tally.reach(match *event {
+                RpcEvent::Executed { call, .. } if self.0.0.times(call) > 1 => "call_executed_twice",
+                RpcEvent::Refused { why: Failure::Lost, .. } => "call_lost_in_a_crash",
+                RpcEvent::Replayed { .. } => "duplicate_answered_from_the_ledger",
+                RpcEvent::Refused { why: Failure::Expired, .. } => "attempt_expired_in_the_queue",
+                RpcEvent::Refused { why: Failure::Overloaded, .. } => "attempt_refused_as_overload",
+                RpcEvent::Reported { was: Circuit::HalfOpen, is: Circuit::Closed, .. } => {
+                    "breaker_closed_again"
+                }
+                RpcEvent::Attempted { .. } if matches!(**input, Input::Timer(Timer::Hedge(_))) => {
+                    "hedge_sent"
+                }
+                _ => continue,
+            });
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! Each client's call is one trace, in which each attempt of each layer is a span below the call.
+use std::collections::BTreeMap;
+
+use synod_protocol::{Effect, NodeId, Note, Place, Step, What};
+use synod_rpc::{AttemptId, CallId, Failure, Message, Outcome, Rpc, RpcEvent, Timer, View, Work};
+use synod_telemetry::{Narrator, Story, Task};
+
+/// Remembers the titles of the attempts that are under way.
+#[derive(Debug, Default)]
+pub(super) struct Attempts(BTreeMap<(NodeId, AttemptId), String>);
+
+fn story(call: CallId) -> Story {
+    Story::call(call.client, call.number)
+}
+
+impl Narrator<Rpc> for Attempts {
+    fn service(&self, node: NodeId) -> String {
+        format!("rpc-{node}")
+    }
+
+    fn watch(&mut self, step: &Step<'_, Rpc>) {
+        if let (What::Booted { .. }, Place::Node(booted)) = (&step.what, step.place) {
+            self.0.retain(|(node, _), _| *node != booted);
+        }
+    }
+
+    fn timer_story(&mut self, node: NodeId, _: Timer, effects: &[Effect<Rpc>], _: &View) -> Option<Story> {
+        let call = effects.iter().find_map(|effect| match effect {
+            Effect::Event(event) => event.call(),
+            _ => None,
+        });
+        Some(call.map_or_else(|| Story::background(node, format!("policies of {node}")), story))
+    }
+
+    /// A step for one call may send for another one, as when a worker takes the next job.
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<Story> {
+        let (Message::Try { call, .. } | Message::Answer { call, .. }) = message;
+        vec![story(*call)]
+    }
+
+    /// An attempt has a row as a task, which also covers its timeout.
+    fn question(&self, _: &Message) -> Option<&'static str> {
+        None
+    }
+
+    fn describe(&self, event: &RpcEvent) -> Note {
+        event.describe()
+    }
+
+    fn tasks(&mut self, node: NodeId, event: &RpcEvent) -> Vec<Task> {
+        match *event {
+            RpcEvent::Attempted { call, attempt, to } => {
+                let title =
+                    format!("attempt {} at {call}, {node} to {to}, serial {}", attempt.nth, attempt.serial);
+                self.0.insert((node, attempt), title.clone());
+                vec![Task::Begins { title, node, part_of: story(call) }]
+            }
+            RpcEvent::Settled { attempt, failure, .. } => {
+                let (how, is_failure) = (failure.map_or("done", Failure::as_str), failure.is_some());
+                self.0
+                    .remove(&(node, attempt))
+                    .map(|title| Task::Ends { title, how, is_failure })
+                    .into_iter()
+                    .collect()
+            }
+            RpcEvent::Ended { serial, .. } => {
+                let nth = |nth| (node, AttemptId { serial, nth });
+                let abandoned = self.0.extract_if(nth(0)..=nth(u32::MAX), |_, _| true);
+                abandoned
+                    .map(|(_, title)| Task::Ends { title, how: "abandoned", is_failure: false })
+                    .collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn outcome(&self, outcome: &Outcome) -> &'static str {
+        outcome.map_or_else(Failure::as_str, |_| "done")
+    }
+
+    fn request_title(&self, _: &Work) -> String {
+        "work".into()
+    }
+}

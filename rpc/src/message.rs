@@ -1,0 +1,84 @@
+//! What clients ask, and what callers and callees send each other.
+use core::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::{ClientId, NodeId};
+
+/// A client's request: do one unit of work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Work;
+
+/// The idempotency key: one part of one call of a client. All attempts on all layers carry it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct CallId {
+    pub client: ClientId,
+    pub number: u64,
+    pub part: u32,
+}
+
+/// Names an attempt at its caller. A middle layer may have several calls with one [`CallId`] open, so it numbers them itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct AttemptId {
+    /// The caller's number for the call.
+    pub serial: u64,
+    /// The first attempt is 1.
+    pub nth: u32,
+}
+
+/// The result of a call: which execution of which server it was.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Receipt {
+    pub server: NodeId,
+    /// A server's first execution is 1.
+    pub number: u64,
+}
+
+/// Why an attempt or a call has no result. A call that failed may have been executed all the same, by another attempt or too late.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Failure {
+    /// No answer came in time.
+    TimedOut,
+    /// A queue, a rate limit or a bulkhead had no room.
+    Overloaded,
+    /// The deadline has passed.
+    Expired,
+    BreakerOpen,
+    /// The server crashed while it worked on the call, and will not begin it again.
+    Lost,
+    /// The client has made a later call.
+    Stale,
+}
+
+impl Failure {
+    /// Whether a further attempt could end otherwise.
+    pub fn is_transient(self) -> bool {
+        !matches!(self, Failure::Lost | Failure::Stale)
+    }
+}
+
+/// How an attempt or a call ends.
+pub type Outcome = Result<Receipt, Failure>;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Message {
+    /// One attempt. Two clocks differ, so a deadline travels as the time that is `left`.
+    Try {
+        call: CallId,
+        attempt: AttemptId,
+        left: Option<Duration>,
+    },
+    Answer {
+        call: CallId,
+        attempt: AttemptId,
+        outcome: Outcome,
+    },
+}
+
+impl synod_protocol::Message for Message {
+    fn kind(&self) -> &'static str {
+        match self {
+            Message::Try { .. } => "Try",
+            Message::Answer { .. } => "Answer",
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! The claims about remote calls, played by hand.
+use synod_protocol::{Answer, Caller, by_hand};
+use synod_rpc::{Config, Outcome, Rpc, RpcEvent, Service, Timer, Watch, Work};
+
+mod caller;
+mod server;
+mod nonsense;
+
+type Cluster = by_hand::Cluster<Rpc, Watch>;
+
+/// One caller and one server.
+fn pair() -> Config {
+    Config { service: Service::Constant, ..Config::new(2) }
+}
+
+/// Starts a cluster, in which the first client has called.
+fn called(config: Config) -> (Cluster, Caller) {
+    let nodes = config.nodes;
+    let mut cluster = Cluster::with(config, nodes, |_| Ok(()));
+    let client = cluster.call(1, 1, 1, Work);
+    (cluster, client)
+}
+
+fn outcome(cluster: &Cluster, client: Caller) -> Option<Outcome> {
+    cluster.answers_to(client).last().and_then(|answer| match answer {
+        Answer::Done(outcome) => Some(*outcome),
+        Answer::Elsewhere(_) => None,
+    })
+}
+
+/// The callees of all attempts that this node has made.
+fn attempts(cluster: &Cluster, node: u32) -> Vec<u32> {
+    let callee = |(by, event)| match event {
+        RpcEvent::Attempted { to, .. } if by == node => Some(to.0),
+        _ => None,
+    };
+    cluster.events().into_iter().filter_map(callee).collect()
+}
+
+fn timeout(serial: u64, nth: u32) -> Timer {
+    Timer::Timeout(synod_rpc::AttemptId { serial, nth })
+}
