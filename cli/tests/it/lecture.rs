@@ -13,7 +13,7 @@ fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
         let output = synod(&here, &format!("run {name} --lecture --files none"));
         let text = stdout(&output);
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{text}");
-        assert!(text.contains(" crashes\n") || text.contains("  cut n1 "), "{text}");
+        assert!([" crashes\n", "  cut n1 ", "  clogged "].iter().any(|fault| text.contains(fault)), "{text}");
         assert_eq!(again(&text), format!("run {name} --seed 1 --lecture"));
         let film = fs::metadata(here.join(format!("synod-out/{name}-seed-1/lecture.html")));
         assert!(film.is_ok_and(|film| film.len() < 300_000), "{name} has no small film");
