@@ -1,0 +1,185 @@
+//! The parts of the lab `overload`. n1 is the caller, and n2 is the server.
+use std::time::Duration;
+
+use synod_rpc::{
+    AttemptId, CallId, Config, Earning, Failure, Ledger, Message, Outcome, Rpc, RpcEvent, Timer, Watch, Work,
+    policies::Order,
+};
+use synod_teaching_judge::{Trial, Verdict, counted, holds, library::*, script};
+
+const MS: fn(u64) -> Duration = Duration::from_millis;
+
+pub fn a_call_is_answered(_: &Trial) -> Verdict {
+    script::<Service>(2, Config::new(2), |cluster| {
+        cluster.call(1, 1, Work)?;
+        cluster.settle()?;
+        cluster.expect(cluster.node(2).view().running == 1, "n2 should be working on the call")?;
+        cluster.fire(2, Timer::Served(1))?;
+        cluster.settle()?;
+        cluster.expect(matches!(cluster.answer(1), Some(Ok(_))), "c1 should have its receipt")
+    })
+}
+
+pub fn retries_are_limited(_: &Trial) -> Verdict {
+    let config =
+        Config { attempts: 3, budget: Some(Earning::PerSuccess), budget_ceiling: 3, ..Config::new(2) };
+    script::<Service>(2, config, |cluster| {
+        // The first call uses up its attempts, and the second one the last token.
+        for (client, attempts) in [(1, 3), (2, 2)] {
+            cluster.call(client, 1, Work)?;
+            for nth in 1..=attempts {
+                cluster.fire(1, timeout(client.into(), nth))?;
+                let has_ended = cluster.answer(client).is_some();
+                let claim = format!(
+                    "the budget had 3 tokens, so the call of c{client} should get {attempts} attempts"
+                );
+                cluster.expect(has_ended == (nth == attempts), &claim)?;
+            }
+        }
+        Ok(())
+    })
+}
+
+pub fn a_full_queue_refuses_at_once(_: &Trial) -> Verdict {
+    [(Order::OldestFirst, 3), (Order::NewestFirst, 2)].into_iter().try_for_each(|(order, dropped)| {
+        script::<Service>(2, Config { attempts: 1, queue: Some(1), order, ..Config::new(2) }, |cluster| {
+            for client in 1..=3 {
+                cluster.call(client, 1, Work)?;
+                cluster.settle()?;
+            }
+            let due = |client| (client == dropped).then_some(&Err(Failure::Overloaded));
+            let claim = format!(
+                "the queue has one place and serves {order:?}, so only c{dropped} should be told `Overloaded`"
+            );
+            cluster.expect((1..=3).all(|client| cluster.answer(client) == due(client)), &claim)
+        })
+    })
+}
+
+pub fn deadlines_are_kept(_: &Trial) -> Verdict {
+    holds(|| {
+        let (config, mut out) =
+            (Config { deadline: Some(MS(2_000)), ..Config::new(2) }, Effects::<Rpc>::default());
+        let at = |ms| Time::ZERO.after(MS(ms));
+        for (deadline, due) in
+            [(None, Some(1_000)), (Some(7_000), Some(1_000)), (Some(5_300), Some(300)), (Some(5_000), None)]
+        {
+            let caller = out.boot(at(5_000), NodeId(1), &config, Ledger::default());
+            let (wait, due) = (caller.wait_for_answer(deadline.map(at), &mut out), due.map(MS));
+            if wait != due {
+                return Err(format!(
+                    "at 5,000 ms, with the deadline {deadline:?} ms, the wait should be {due:?}, not {wait:?}"
+                ));
+            }
+        }
+        let mut server = out.boot(at(5_000), NodeId(2), &config, Ledger::default());
+        for (serial, left) in [(1, 900), (2, 50), (3, 200)] {
+            let (call, attempt) =
+                (CallId { client: ClientId(1), number: serial, part: 0 }, AttemptId { serial, nth: 1 });
+            out.step(
+                at(5_000),
+                &mut server,
+                &Input::Message(NodeId(1), Message::Try { call, attempt, left: Some(MS(left)) }),
+            );
+        }
+        out.step(at(5_100), &mut server, &Input::Timer(Timer::Served(1)));
+        let done = out.drain().filter_map(|effect| match effect {
+            Effect::Event(RpcEvent::Refused { call, why }) => Some((call.number, Some(why))),
+            Effect::Event(RpcEvent::Began { call, .. }) => Some((call.number, None)),
+            _ => None,
+        });
+        match done.eq([(2, Some(Failure::Expired)), (3, None)]) {
+            true => Ok(()),
+            false => Err("two jobs came with 50 and 200 ms left, and have waited for 100 ms: refuse the first as `Expired`, and return the second".into()),
+        }
+    })
+}
+
+const OUTAGE: &str = r#"
+name = "an outage"
+[config]
+nodes = 2
+safety = "15s"
+client.rate = "200"
+client.try_for = "30s"
+client.give_up_after = "30s"
+liveness.operations = 0
+[[rule]]
+at = "1s"
+pick = [{ do = "clog", who = "n2", lasts = "3s" }]
+"#;
+
+pub fn the_service_recovers(trial: &Trial) -> Verdict {
+    let remedies = [
+        ("a queue of 150", Config { queue: Some(150), ..Config::new(2) }),
+        ("a deadline of 2 s", Config { deadline: Some(MS(2_000)), ..Config::new(2) }),
+        ("a retry budget", Config { budget: Some(Earning::PerSuccess), ..Config::new(2) }),
+    ];
+    let outage = scenario::<Service>(OUTAGE).map_err(|error| error.to_string())?;
+    for seed in trial.seeds(1) {
+        let run = synod_simulator::Config::new(seed).with_scenario(outage.clone());
+        for (remedy, config) in &remedies {
+            holds(|| {
+                let outcome =
+                    simulate::<Service>(&run, config.clone(), &mut ()).map_err(|error| error.to_string())?;
+                outcome.violation.map_or(Ok(()), |violation| Err(violation.to_string()))?;
+                let percent = |second: u64| {
+                    let made =
+                        outcome.calls.iter().filter(|call| (call.called - Time::ZERO).as_secs() == second);
+                    100 * made.clone().filter(|call| matches!(call.returned, Some((_, Ok(_))))).count()
+                        / made.count().max(1)
+                };
+                let shares: Vec<usize> = (0..14).map(percent).collect();
+                match shares[12..].iter().all(|share| *share >= 90) {
+                    true => Ok(()),
+                    false => Err(format!(
+                        "with {remedy}, the service stays down after an outage from 1 s to 4 s.\nPercent of each second's calls that succeed: {shares:?}"
+                    )),
+                }
+            })?;
+        }
+    }
+    Ok(())
+}
+
+fn timeout(serial: u64, nth: u32) -> Timer {
+    Timer::Timeout(AttemptId { serial, nth })
+}
+
+struct Service;
+
+impl Algorithm for Service {
+    type Node = Rpc;
+    const NAME: &'static str = "overload";
+    const LEAST_NODES: u32 = 2;
+
+    fn config(nodes: u32) -> Config {
+        Config::new(nodes)
+    }
+}
+
+impl Simulated for Service {
+    fn request(_: ClientId, _: u64, _: &mut Draws) -> Work {
+        Work
+    }
+
+    fn invariants() -> Box<dyn Invariants<Rpc>> {
+        counted::<Self>(200_000, Watch::default())
+    }
+
+    fn label(message: &Message) -> String {
+        message.to_string()
+    }
+
+    fn describe(event: &RpcEvent) -> Note {
+        event.describe()
+    }
+
+    fn ask(_: &Work) -> String {
+        "work".into()
+    }
+
+    fn say(outcome: &Outcome) -> String {
+        outcome.map_or_else(|why| why.as_str().into(), |receipt| receipt.to_string())
+    }
+}
