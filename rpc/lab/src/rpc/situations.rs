@@ -11,16 +11,21 @@ use synod_simulator::{Draws, Sometimes, Tally};
 /// Every queue is short enough to drain within a timeout. A sweep judges liveness, and so must not draw a system that collapses.
 pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
     let ms = Duration::from_millis;
-    let (service_time, queue) = (ms(one_of(draws, &[1, 5, 20])), one_of(draws, &[1, 2, 8]));
+    let (service_time, fan_out) = (ms(one_of(draws, &[1, 5, 20])), one_of(draws, &[1, 1, 1, 2]));
+    // In a full queue, the parts of a fan-out push each other out, so there is room for those of all clients.
+    let queue = if fan_out > 1 { 16 } else { one_of(draws, &[1, 2, 8]) };
     let timeout = ms(one_of(draws, &[60, 200])) + service_time * 2 * queue;
+    let order = one_of(draws, &[Order::OldestFirst, Order::NewestFirst]);
+    // A deadline below the time in the queue is safe only if the newest are served first.
+    let tight = if order == Order::NewestFirst && fan_out == 1 { ms(60) + service_time * 3 } else { timeout };
     let jitters = [Jitter::None, Jitter::Equal, Jitter::Full, Jitter::Decorrelated];
     Config {
         layers: one_of(draws, &[1, 1, 2, 3]).min(nodes.saturating_sub(1)),
         semantics: one_of(draws, &[Semantics::AtLeastOnce, Semantics::AtMostOnce, Semantics::ExactlyOnce]),
-        fan_out: one_of(draws, &[1, 1, 1, 2]),
+        fan_out,
         timeout,
         attempts: one_of(draws, &[1, 2, 3, 3]),
-        deadline: one_of(draws, &[None, Some(timeout / 2), Some(timeout * 3)]),
+        deadline: one_of(draws, &[None, Some(tight), Some(timeout * 3)]),
         backoff: maybe(draws, &jitters),
         backoff_waits: ms(10)..ms(100),
         budget: maybe(draws, &[Earning::PerSuccess, Earning::PerCall, Earning::Throttle]),
@@ -33,7 +38,7 @@ pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         service: one_of(draws, &[Service::Constant, Service::Exponential, Service::HeavyTailed]),
         service_time,
         queue: Some(queue),
-        order: one_of(draws, &[Order::OldestFirst, Order::NewestFirst]),
+        order,
         rate_limit: one_of(draws, &[None, None, Some(100)]),
         ..Config::new(nodes)
     }

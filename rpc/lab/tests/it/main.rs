@@ -21,7 +21,7 @@ fn each_attempt_is_a_span_below_its_call() {
     let (spans, _) = checks::spans::<RemoteCalls>(1, &size, &[Fault::Loss, Fault::Partition]);
     let mut has_retry = false;
     for trace in spans.traces.iter().filter(|trace| trace.is_story()) {
-        let attempts: Vec<_> = trace.spans.iter().filter(|span| span.name.starts_with("attempt")).collect();
+        let attempts: Vec<_> = trace.spans.iter().filter(|span| span.name.ends_with("(attempt)")).collect();
         let parent = |id| trace.spans.iter().find(|span| span.id == id).and_then(|span| span.parent);
         // The span between the two is the client's request at n1.
         assert!(
@@ -29,10 +29,10 @@ fn each_attempt_is_a_span_below_its_call() {
             "{trace:#?}"
         );
         assert!(
-            trace.spans[0].name != "work" || attempts.iter().any(|span| span.name.ends_with("done")),
+            trace.spans[0].name != "work" || attempts.iter().any(|span| span.name.starts_with("done")),
             "{trace:#?}"
         );
-        has_retry |= matches!(attempts[..], [first, second] if first.name.ends_with("timed out") && second.error.is_none());
+        has_retry |= matches!(attempts[..], [first, second] if first.name.starts_with("timed out") && second.error.is_none());
     }
     assert!(has_retry, "no call has an attempt that timed out, and one that succeeded");
 }
