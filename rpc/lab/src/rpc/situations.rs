@@ -62,7 +62,7 @@ impl Sometimes<Rpc> for Situations {
             "call_executed_twice",
             "call_lost_in_a_crash",
             "duplicate_answered_from_the_ledger",
-            "attempt_expired_in_the_queue",
+            "deadline_shortened_a_retry",
             "attempt_refused_as_overload",
             "breaker_closed_again",
             "hedge_sent",
@@ -74,12 +74,17 @@ impl Sometimes<Rpc> for Situations {
         let _ = self.0.observe(step, nodes);
         let What::Handled { input, effects, .. } = &step.what else { return };
         for effect in &**effects {
+            if let Effect::SetTimer(Timer::Timeout(attempt), wait) = effect
+                && attempt.nth > 1
+                && nodes.iter().any(|(_, node)| wait.start < node.config().timeout)
+            {
+                tally.reach("deadline_shortened_a_retry");
+            }
             let Effect::Event(event) = effect else { continue };
             tally.reach(match *event {
                 RpcEvent::Executed { call, .. } if self.0.0.times(call) > 1 => "call_executed_twice",
                 RpcEvent::Refused { why: Failure::Lost, .. } => "call_lost_in_a_crash",
                 RpcEvent::Replayed { .. } => "duplicate_answered_from_the_ledger",
-                RpcEvent::Refused { why: Failure::Expired, .. } => "attempt_expired_in_the_queue",
                 RpcEvent::Refused { why: Failure::Overloaded, .. } => "attempt_refused_as_overload",
                 RpcEvent::Reported { was: Circuit::HalfOpen, is: Circuit::Closed, .. } => {
                     "breaker_closed_again"
