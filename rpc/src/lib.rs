@@ -42,3 +42,8 @@ pub use message::{AttemptId, CallId, Failure, Message, Outcome, Receipt, Work};
 pub use node::{Rpc, Timer, View};
 pub use semantics::{Ledger, Record, Semantics};
 pub use watch::{History, Watch};
+
+/// The example of the README is compiled and run.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
