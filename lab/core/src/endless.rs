@@ -13,10 +13,16 @@ const MOST_TO_ITSELF: usize = 10_000;
 /// So many packets may be on their way at once.
 const MOST_ON_THEIR_WAY: u64 = 1_000_000;
 
+/// Each request without an answer raises both limits on packets on their way by this number. A backlog of requests causes many packets,
+/// and does come to an end.
+const FOR_EACH_REQUEST: u64 = 8;
+
 /// Counts what is on its way, and how long the chains of messages are that nodes send themselves.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Endless {
     on_their_way: u64,
+    /// How many requests clients have sent that have had no answer.
+    unanswered: u64,
     /// For each message from a node to itself that is on its way, how many such messages led to it.
     to_itself: BTreeMap<PacketId, usize>,
     /// The step in which such a message arrived last, and how many led to it.
@@ -24,6 +30,16 @@ pub(crate) struct Endless {
 }
 
 impl Endless {
+    fn called(&mut self) {
+        self.on_their_way += 1;
+        self.unanswered += 1;
+    }
+
+    /// Says whether so many packets exceed a limit, apart from those that the backlog of requests explains.
+    fn exceeds(&self, packets: u64, most: u64) -> bool {
+        packets > most + FOR_EACH_REQUEST * self.unanswered
+    }
+
     fn arrived(&mut self, packet: PacketId, step: u64) {
         self.on_their_way = self.on_their_way.saturating_sub(1);
         if !self.to_itself.is_empty() {
@@ -39,7 +55,7 @@ impl Endless {
             format!(
                 "{node} sends itself one message after the other, {before} so far, each because of the one before"
             )
-        } else if self.to_itself.len() > MOST_TO_ITSELF {
+        } else if self.exceeds(self.to_itself.len() as u64, MOST_TO_ITSELF as u64) {
             format!("{node} has sent itself more than {MOST_TO_ITSELF} messages that have not arrived yet")
         } else {
             return Ok(());
@@ -57,15 +73,17 @@ impl<N: Node> Observer<N> for Endless {
                     self.sent_itself(from, *packet, *cause)?;
                 }
             }
-            What::Called { .. } | What::Duplicated { .. } => self.on_their_way += 1,
+            What::Called { .. } => self.called(),
+            What::Duplicated { .. } => self.on_their_way += 1,
             What::Handled { packet: Some(packet), input, .. } => {
                 self.arrived(*packet, step.number);
-                if self.on_their_way > MOST_ON_THEIR_WAY {
+                if self.exceeds(self.on_their_way, MOST_ON_THEIR_WAY) {
                     return Err(flood(step.place, input));
                 }
             }
             What::Returned { packet, .. } => {
                 self.arrived(*packet, step.number);
+                self.unanswered = self.unanswered.saturating_sub(1);
                 // A busy node may ask its disk again each time that it hears from it. That is no loop if clients are answered meanwhile.
                 self.last = None;
             }
@@ -84,4 +102,24 @@ fn flood<N: Node>(place: Place, input: &Input<N>) -> Violation {
         "more than {MOST_ON_THEIR_WAY} are on their way, and more and more are sent; {at} has just got a {kind}"
     );
     Violation::new(ENDLESS, story)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backlog_of_requests_is_no_flood() {
+        let mut endless = Endless::default();
+        (0..2 * MOST_ON_THEIR_WAY).for_each(|_| endless.called());
+        assert!(!endless.exceeds(endless.on_their_way, MOST_ON_THEIR_WAY));
+    }
+
+    #[test]
+    fn a_backlog_explains_only_so_many_messages_of_a_node_to_itself() {
+        let mut endless = Endless::default();
+        (0..1_000).for_each(|_| endless.called());
+        let refused = (1..30_000).find(|&nth| endless.sent_itself(NodeId(1), PacketId(nth), nth).is_err());
+        assert_eq!(refused, Some(18_001));
+    }
 }
