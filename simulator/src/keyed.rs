@@ -20,7 +20,8 @@
 //!
 //! Nobody calls in the nominal run, because a client that thinks for the usual time moves all its later calls when
 //! one is left out. A call that is a deviation has a time and a number of its own, so leaving it out moves nothing.
-//! For the same reason the packets of a call are counted by call.
+//! For the same reason the packets of a call are counted by call. The calls of an open loop are no deviations: they arrive in the
+//! nominal run too.
 use std::fmt;
 use std::time::Duration;
 

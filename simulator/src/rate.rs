@@ -100,7 +100,12 @@ impl Config {
     /// Says whether calls arrive at the rate of the knob `client.rate`, whatever became of earlier calls. The safety phase then lasts
     /// for its whole time, and `clients`, `operations` and `client.think` apply only after it.
     pub fn is_open_loop(&self) -> bool {
-        self.load.contains_key(RATE)
+        self.rate().is_some()
+    }
+
+    /// Returns the knob `client.rate` as it was written, if the load is an open loop.
+    pub fn rate(&self) -> Option<&str> {
+        self.load.get(RATE).map(String::as_str)
     }
 
     /// Returns the words of [`load`](Config::load) that describe what clients ask: all but the rate of an open loop.

@@ -91,8 +91,11 @@ impl Counterexample {
             Course::Timed(config) if config.deviations.is_none() => {
                 let faults: Vec<&str> = config.faults().iter().map(|fault| fault.name()).collect();
                 let faults = if faults.is_empty() { "no faults".to_owned() } else { faults.join(", ") };
-                let (clients, calls) = (config.clients, config.operations);
-                format!("  it needs timing: a cluster of {nodes}, {clients} clients, {calls} calls, {faults}")
+                let calls = match config.is_open_loop() {
+                    true => String::new(),
+                    false => format!("{} clients, {} calls, ", config.clients, config.operations),
+                };
+                format!("  it needs timing: a cluster of {nodes}, {calls}{faults}")
             }
             Course::Timed(_) if deviations.is_empty() => {
                 format!(
@@ -108,7 +111,14 @@ impl Counterexample {
         let left_out = deviations.len().saturating_sub(MOST_DEVIATIONS);
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
-        [first, second].into_iter().chain(lies).chain(listed).chain(rest).chain(self.note()).collect()
+        let causes = self.open_loop().into_iter().chain(lies).chain(listed).chain(rest);
+        [first, second].into_iter().chain(causes).chain(self.note()).collect()
+    }
+
+    /// Names the load of an open loop. Its calls are no deviations, and the violation may need nothing else.
+    fn open_loop(&self) -> Option<String> {
+        let Course::Timed(config) = &self.course else { return None };
+        Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.safety))
     }
 
     /// What a crash may take back misleads whoever writes an invariant. So it is said where a violation needs a lost record, and is not one

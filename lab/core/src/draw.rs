@@ -65,7 +65,7 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     let mut config = turned(subject, seed, faults, overrides);
     // A cluster with fewer nodes than the algorithm needs can spare none. Elsewhere, the user gets an error for such a cluster.
     if config.nodes >= subject.least_nodes {
-        config.tolerance = (subject.tolerance)(&config.load, config.nodes);
+        config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     }
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     if config.nodes >= subject.least_nodes {
@@ -143,7 +143,7 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
 fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     const MOST_NODES: u32 = 99;
     loop {
-        let tolerance = (subject.tolerance)(&config.load, config.nodes);
+        let tolerance = (subject.tolerance)(&config.workload(), config.nodes);
         let followed = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
         let (same_nodes, same_time) = (followed.nodes == config.nodes, followed.safety == config.safety);
         match followed.check() {

@@ -106,7 +106,7 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
     }
     has_enough_nodes(subject, config)?;
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
-    config.tolerance = (subject.tolerance)(&config.load, config.nodes);
+    config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     let node = node_knobs::turned(subject, config, set)?;
     config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node));

@@ -191,7 +191,7 @@ fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
         if let Some((_, scenario)) = &options.overrides.scenario {
             config = config.with_scenario(scenario.clone());
         }
-        config.tolerance = (subject.tolerance)(&config.load, config.nodes);
+        config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
         warn_of_idle_damage(entry.name(), &config, &|_: Fault| true);
     }
     Ok(())

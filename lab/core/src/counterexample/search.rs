@@ -173,7 +173,7 @@ fn found(config: Config, node: Json, violation: Violation, before: Option<usize>
 
 fn smaller(subject: &Subject, config: &Config) -> Config {
     let nodes = config.nodes - 1;
-    let tolerance = (subject.tolerance)(&config.load, nodes);
+    let tolerance = (subject.tolerance)(&config.workload(), nodes);
     let deviations = config.deviations.as_ref();
     let deviations = deviations.map(|all| all.iter().filter_map(|one| one.within(nodes)).collect());
     Config { nodes, tolerance, deviations, ..config.clone() }

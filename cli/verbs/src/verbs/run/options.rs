@@ -145,7 +145,7 @@ impl Options {
     /// Warns of settings that have another effect than one may expect.
     pub(crate) fn warn(&self, config: &Config) {
         let (name, nodes) = (self.entry.name(), self.nodes);
-        let tolerance = (self.entry.subject.tolerance)(&config.load, nodes);
+        let tolerance = (self.entry.subject.tolerance)(&config.workload(), nodes);
         if !self.swarm && nodes.is_multiple_of(2) && tolerance.needed.is_none() {
             eprintln!(
                 "warning: --nodes {nodes}: with an even number, {} crashes stop the cluster, no more than {} nodes would stand",
