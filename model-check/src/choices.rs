@@ -36,7 +36,7 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
             whole.push(values);
             continue;
         };
-        // Of a random time, the shortest and the longest are tried. They lie on both sides of any limit that a node compares it with.
+        // Of a random time, the shortest and the longest are tried. They lie on both sides of one limit, but not between two.
         let (count, stride) = if among == Choice::QUANTILES { (2, among - 1) } else { (among, 1) };
         if whole.len() + begun.len() + count as usize > MOST {
             return None;
