@@ -26,6 +26,8 @@ pub enum Printed {
 }
 
 /// A running program. It ends with its children when this value is dropped, and on Unix also when Synod is killed.
+///
+/// A child that starts a process group of its own, as a daemon does, only sees the end of its stdin.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
@@ -103,6 +105,7 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         self.group.kill();
+        group::kill_group_of(&mut self.child);
         let _ = (self.child.kill(), self.child.wait());
         // A child that left the process group may hold stderr open for ever.
         let _ = self.logged.recv_timeout(Duration::from_secs(1));
@@ -157,7 +160,7 @@ mod group {
     };
 
     use nix::{
-        sys::signal::{Signal, killpg},
+        sys::signal::{Signal, kill, killpg},
         unistd::Pid,
     };
 
@@ -176,6 +179,8 @@ mod group {
 
         pub(super) fn pause(&self, is_paused: bool) {
             self.signal(if is_paused { Signal::SIGSTOP } else { Signal::SIGCONT });
+            // A stopped leader could not kill the group if Synod died now.
+            let _ = kill(Pid::from_raw(self.0.id().cast_signed()), Signal::SIGCONT);
         }
 
         pub(super) fn kill(&self) {
@@ -185,6 +190,14 @@ mod group {
         /// The leader is reaped only in `drop`, so no other group can have this id.
         fn signal(&self, signal: Signal) {
             let _ = killpg(Pid::from_raw(self.0.id().cast_signed()), signal);
+        }
+    }
+
+    /// Kills the group that a program has made for itself, as `timeout` and `setsid` do.
+    pub(super) fn kill_group_of(child: &mut Child) {
+        // The id of a child that has been reaped may belong to another process.
+        if matches!(child.try_wait(), Ok(None)) {
+            let _ = killpg(Pid::from_raw(child.id().cast_signed()), Signal::SIGKILL);
         }
     }
 
@@ -198,7 +211,12 @@ mod group {
 
 #[cfg(not(unix))]
 mod group {
-    use std::{io, process::Command};
+    use std::{
+        io,
+        process::{Child, Command},
+    };
+
+    pub(super) fn kill_group_of(_: &mut Child) {}
 
     /// Without process groups, only the program itself is ended. Its children see the end of stdin.
     #[derive(Debug)]
