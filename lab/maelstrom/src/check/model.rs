@@ -218,10 +218,9 @@ impl Watch<Local> for Judge {
         nodes: &mut dyn Iterator<Item = &Local>,
         calls: &[Call<'_, Local>],
     ) -> Result<(), Violation> {
-        if with_check(|check| check.clients.last_read.is_none()) {
-            return Ok(());
-        }
-        judge(calls, nodes.cloned().collect())
+        // Histories are otherwise judged only when a call returns, which would miss a type of request that never gets a reply.
+        let has_last_read = with_check(|check| check.clients.last_read.is_some());
+        judge(calls, nodes.filter(|_| has_last_read).cloned().collect())
     }
 }
 

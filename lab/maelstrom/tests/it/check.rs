@@ -271,7 +271,7 @@ fn what_the_checker_cannot_see_is_never_called_valid_or_invalid() {
         "reported that it reads the clock",
     );
     unknown(|turn| turn.send(&"lin-kv".into(), json!({"type": "read"})), "has no services");
-    unknown(|_| {}, "no request got a reply");
+    unknown(|_| {}, "no `generate` request was served");
     unknown(|turn| turn.reply(json!({"type": "error", "code": 11})), "no `generate` request was served");
     let mute = |turn: &mut Turn| {
         if turn.kind() != "read" {
@@ -279,6 +279,13 @@ fn what_the_checker_cannot_see_is_never_called_valid_or_invalid() {
         }
     };
     expect(&check(Name::Broadcast, 1, "requests=1", mute), Verdict::Unknown, "does not serve its last read");
+    let never_reads = |turn: &mut Turn| {
+        if turn.kind() != "read" {
+            loner(turn);
+        }
+    };
+    let checked = check(Name::LinKv, 1, "requests=2", never_reads);
+    expect(&checked, Verdict::Unknown, "no `read` request was served");
     let bounds = Bounds { budget: "requests=2,timers=2".parse().unwrap(), most_states: 50 };
     expect(&check_within(Name::Broadcast, 2, bounds, gossip), Verdict::Unknown, "reached its limit");
 }
