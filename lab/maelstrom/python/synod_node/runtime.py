@@ -206,10 +206,11 @@ class Runtime:
 
     def save(self) -> Body:
         attributes = {}
+        seen: set[int] = set()
         for name, value in vars(self.node).items():
             try:
                 if value is not self:
-                    attributes[name] = state.encode(value)
+                    attributes[name] = state.encode(value, seen)
             except state.NotJson as error:
                 self.uncheckable = f"keeps a {error} in its attribute `{name}`"
         return {"id": self.id, "node_ids": self.node_ids, "last_id": self.last_id, "node": attributes}

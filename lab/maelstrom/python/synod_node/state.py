@@ -7,35 +7,45 @@ import dataclasses
 import enum
 import functools
 import json
+import math
 import sys
 from collections.abc import Iterable
 from typing import Any
 
 
 class NotJson(Exception):
-    """A value has a type that `encode` does not know. The argument is the type's name."""
+    """A value has a type that `encode` does not know, or is mutable and shared. The argument names the type."""
 
 
-def encode(value: Any) -> Any:
-    """Returns JSON from which `decode` makes an equal value."""
+def encode(value: Any, seen: set[int] | None = None) -> Any:
+    """Returns JSON from which `decode` makes an equal value. `seen` collects the ids of the mutable objects."""
     kind = type(value)
+    if kind is float and not math.isfinite(value):
+        return {"$float": str(value)}
     if value is None or kind in (bool, int, float, str):
         return value
+    seen = set() if seen is None else seen
+    # `decode` would make two objects of a shared one, and the checker would then explore another program.
+    if kind.__hash__ is None:
+        if id(value) in seen:
+            raise NotJson(f"shared {kind.__qualname__}")
+        seen.add(id(value))
+    inner = functools.partial(encode, seen=seen)
     if kind is list:
-        return [encode(item) for item in value]
+        return [inner(item) for item in value]
     if kind is tuple:
-        return {"$tuple": [encode(item) for item in value]}
+        return {"$tuple": [inner(item) for item in value]}
     if kind in (set, frozenset):
-        return {f"${kind.__name__}": _in_order(encode(item) for item in value)}
+        return {f"${kind.__name__}": _in_order(inner(item) for item in value)}
     if kind is dict:
         if all(type(key) is str and not key.startswith("$") for key in value):
-            return {key: encode(item) for key, item in value.items()}
-        return {"$dict": _in_order([encode(key), encode(item)] for key, item in value.items())}
+            return {key: inner(item) for key, item in value.items()}
+        return {"$dict": _in_order([inner(key), inner(item)] for key, item in value.items())}
     if "<locals>" not in kind.__qualname__:
         if isinstance(value, enum.Enum):
             return {"$enum": [kind.__module__, kind.__qualname__, encode(value.value)]}
         if dataclasses.is_dataclass(kind):
-            fields = {field.name: encode(getattr(value, field.name)) for field in dataclasses.fields(kind)}
+            fields = {field.name: inner(getattr(value, field.name)) for field in dataclasses.fields(kind)}
             return {"$dataclass": [kind.__module__, kind.__qualname__, fields]}
     raise NotJson(kind.__qualname__)
 
@@ -45,6 +55,8 @@ def decode(value: Any) -> Any:
     match value:
         case list():
             return [decode(item) for item in value]
+        case {"$float": text}:
+            return float(text)
         case {"$tuple": items}:
             return tuple(decode(items))
         case {"$set": items}:

@@ -71,6 +71,13 @@ class Sample(Node):
     def on_hoard(self, message: Message) -> None:
         self.hoard: defaultdict[int, int] = defaultdict(int)
 
+    def on_share(self, message: Message) -> None:
+        self.queue: list[int] = []
+        self.pending = {"n2": self.queue}
+
+    def on_unbound(self, message: Message) -> None:
+        self.least = float("inf")
+
     def on_wait(self, message: Message) -> None:
         self.set_timer("cancelled", 1)
         self.cancel_timer("cancelled")
@@ -156,12 +163,15 @@ class Checked(unittest.TestCase):
             "draw": "draws random numbers",
             "read": "waits with a callback",
             "hoard": "keeps a defaultdict in its attribute `hoard`",
+            "share": "keeps a shared list in its attribute `pending`",
+            "unbound": None,
         }.items():
             self.assertEqual(run(Sample(), line(kind, synod={"state": saved}))[-1].get("uncheckable"), reason)
 
     def test_values_survive_json_and_equal_values_have_equal_json(self) -> None:
         value = [{1: (2, None)}, {"$set": 1.5}, {Entry(1)}, frozenset("a"), Role.LEADER, Message("c1", {"a": [True]})]
         self.assertEqual(repr(state.decode(json.loads(json.dumps(state.encode(value))))), repr(value))
+        self.assertEqual(state.decode(state.encode(float("-inf"))), float("-inf"))
         self.assertEqual(state.encode([{0, 8}, {1: 0, 2: 0}]), state.encode([{8, 0}, {2: 0, 1: 0}]))
 
 
