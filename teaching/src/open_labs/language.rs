@@ -108,11 +108,16 @@ fn read(checkout: &Checkout, folder: &str) -> Result<Sources> {
     Sources::read(&path).map_err(|why| Error::at(&path)(std::io::Error::other(why)))
 }
 
-/// Runs a `cargo build`, and returns its executable.
+/// Runs a `cargo build`, and returns the executable of `src/main.rs`.
 pub(super) fn cargo_build(build: &mut Command, target: &Path) -> Built<PathBuf> {
     build.args(["--quiet", "--message-format", "json-render-diagnostics", "--target-dir"]).arg(target);
     let ended = limits::run(build.env("CARGO_BUILD_BUILD_DIR", target).env_remove(SECRET), "")?;
-    let mut messages = ended.stdout.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let program = messages.find_map(|message| message["executable"].as_str().map(PathBuf::from));
+    let messages = ended.stdout.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    // A package may have further programs in `src/bin`, and Cargo reports them in any order.
+    let is_main = |message: &Value| {
+        message["target"]["src_path"].as_str().is_some_and(|path| Path::new(path).ends_with("src/main.rs"))
+    };
+    let program =
+        messages.filter(is_main).find_map(|message| message["executable"].as_str().map(PathBuf::from));
     Ok(program.filter(|_| ended.status.success()).ok_or(ended.stderr))
 }
