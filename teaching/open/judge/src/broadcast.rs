@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use synod_maelstrom::{
-    Judged, Nemesis, Plan, Test,
+    Call, Judged, Nemesis, Outcome, Plan, Test,
     workloads::{Name, Options},
 };
 
@@ -12,7 +12,7 @@ pub(crate) const PARTS: Parts = &[
     ("values_spread", |trial| under(trial, &[], 1)),
     ("partitions", |trial| under(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)),
     ("bad_links", |trial| under(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)),
-    ("crashes", |trial| under(trial, &[Nemesis::Kill, Nemesis::Partition], 3)),
+    ("crashes", crashes),
     ("efficient", efficient),
     ("no_node_is_needed", no_node_is_needed),
 ];
@@ -24,16 +24,35 @@ fn test(trial: &Trial, nodes: usize, seconds: u64, rate: f64, nth: u64) -> Test 
 fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
     (0..seeds).try_for_each(|nth| {
         let mut test = test(trial, 5, 10, 20.0, nth);
-        test.availability = Some(1.0).filter(|_| !nemeses.contains(&Nemesis::Kill));
         let plan = with_faults(&mut test, nemeses, 0);
-        trial.play(&test, &plan, &|_| Ok(()))
+        trial.play(&test, &plan, &|judged| answers(judged, &|_| !nemeses.contains(&Nemesis::Kill)))
     })
+}
+
+/// Fails unless each chosen call succeeds within 100 ms. A node that held its replies back could hide how slowly values spread.
+fn answers(judged: &Judged, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
+    let is_prompt =
+        |call: &Call| call.outcome == Outcome::Ok && call.ended - call.began <= Duration::from_millis(100);
+    match judged.run.calls.iter().find(|call| is_chosen(call) && !is_prompt(call)) {
+        Some(call) => Err(format!("a request does not succeed within 100 ms:\n  {call}")),
+        None => Ok(()),
+    }
+}
+
+fn crashes(trial: &Trial) -> Result {
+    // Drawn faults seldom take all nodes down at once.
+    let test = test(trial, 5, 4, 20.0, 0);
+    let mut plan = Plan::draw(&test);
+    plan.items.push(kill((0..5).collect(), 2..3));
+    trial.play(&test, &plan, &|_| Ok(()))?;
+    under(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
 }
 
 fn efficient(trial: &Trial) -> Result {
     let mut test = test(trial, 25, 10, 100.0, 0);
-    (test.latency, test.availability, test.clients) = (Duration::from_millis(100), Some(1.0), 25);
+    (test.latency, test.clients) = (Duration::from_millis(100), 25);
     trial.play(&test, &Plan::draw(&test), &|judged| {
+        answers(judged, &|_| true)?;
         traffic(judged, 12.0, 1500.0)?;
         let stable = &judged.findings.figures["stable_latency_ms"];
         at_most("the median time until all nodes have a value, in ms", stable["median"].as_f64(), 400.0)?;
@@ -52,9 +71,8 @@ fn no_node_is_needed(trial: &Trial) -> Result {
 
 fn spreads_without(judged: &Judged, down: usize) -> Result {
     let calls = || judged.run.calls.iter().filter(|call| call.node != down && !call.is_final);
-    if let Some(call) = calls().find(|call| !call.is_served()) {
-        return Err(format!("while n{down} is down, another node does not serve:\n  {call}"));
-    }
+    answers(judged, &|call| call.node != down && !call.is_final)
+        .map_err(|why| format!("while n{down} is down, {why}"))?;
     for read in calls().filter(|call| call.is_ok("read")) {
         let body = read.body();
         let mut old =

@@ -8,9 +8,17 @@ mod shards;
 mod store;
 mod trial;
 
-use std::{env, io, process::ExitCode};
+use std::{
+    env, io,
+    process::{self, ExitCode},
+    thread,
+    time::Duration,
+};
 
 use trial::Trial;
+
+/// A node that sleeps in its handlers uses no processor time, so only this limit on real time ends its part.
+const MOST_MINUTES: u64 = 30;
 
 fn main() -> ExitCode {
     let mut words = env::args_os().skip(1);
@@ -28,6 +36,12 @@ fn main() -> ExitCode {
         eprintln!("error: the judge has no part {part:?} of {lab:?}, or was given no program");
         return ExitCode::from(2);
     };
+    thread::spawn(|| {
+        thread::sleep(Duration::from_secs(60 * MOST_MINUTES));
+        println!("\"it did not end within {MOST_MINUTES} minutes of real time: does a handler sleep?\"");
+        // The nodes end with this process.
+        process::exit(0)
+    });
     println!("{}", serde_json::Value::from(judge(&trial).err()));
     ExitCode::SUCCESS
 }

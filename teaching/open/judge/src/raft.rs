@@ -54,7 +54,7 @@ fn efficient(trial: &Trial) -> Result {
     let mut test = trial.test(Store::with(3, 0), 5, 10, 100.0, 0);
     test.latency = Duration::from_millis(20);
     trial.play(&test, &Plan::draw(&test), &|judged| {
-        served(judged, 3..10, "without faults", &|_| true)?;
+        served(judged, 4..10, "without faults", &|_| true)?;
         traffic(judged, 12.0, 3000.0)?;
         at_most("the median latency, in ms", judged.latencies()["median"].as_f64(), 100.0)
     })

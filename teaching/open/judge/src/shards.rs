@@ -10,12 +10,15 @@ use crate::{
 pub(crate) const PARTS: Parts = &[
     ("serves", |trial| under(trial, 0, &[], 1)),
     ("groups_are_independent", groups_are_independent),
-    ("shards_move", |trial| under(trial, 5, &[], 1)),
     ("the_new_owner_is_enough", the_new_owner_is_enough),
+    ("shards_move", |trial| under(trial, 5, &[], 1)),
     ("a_majority_of_each_group", a_majority_of_each_group),
     ("moves_with_crashes", |trial| under(trial, 5, &[Nemesis::Kill, Nemesis::Partition], 3)),
     ("moves_with_bad_links", bad_links),
 ];
+
+/// The first part gives the nodes this many seconds to start, so no part may need them to be ready earlier.
+const WARM: u64 = 6;
 
 fn test(trial: &Trial, keys: usize, moves: usize, seconds: u64, nth: u64) -> Test {
     trial.test(Store::with(keys, moves), 9, seconds, 40.0, nth)
@@ -47,32 +50,32 @@ fn ask_only(plan: &mut Plan, from: u64, group: usize, owns: &dyn Fn(u64) -> bool
 
 fn groups_are_independent(trial: &Trial) -> Result {
     (0..3).try_for_each(|group| {
-        let test = test(trial, 24, 0, 8, group as u64);
+        let test = test(trial, 24, 0, 11, group as u64);
         let (mut plan, owns) = (Plan::draw(&test), |key: u64| key as usize % 3 == group);
-        ask_only(&mut plan, 3, group, &owns);
-        plan.items.push(kill(outside(group), 3..8));
+        ask_only(&mut plan, WARM, group, &owns);
+        plan.items.push(kill(outside(group), WARM..11));
         let is_chosen = |call: &Call| call.node / 3 == group;
-        trial.play(&test, &plan, &|judged| served(judged, 5..8, "to the only group that is up", &is_chosen))
+        trial.play(&test, &plan, &|judged| served(judged, 8..11, "to the only group that is up", &is_chosen))
     })
 }
 
-/// All shards move to one group, and the other groups go down as soon as the last move is acknowledged.
+/// All shards move to one group, and the other groups go down once the last move has had its second.
 fn the_new_owner_is_enough(trial: &Trial) -> Result {
     let group = (trial.first_seed % 3) as usize;
-    let test = test(trial, 12, 0, 12, 0);
+    let test = test(trial, 12, 0, 14, 0);
     let mut plan = Plan::draw(&test);
-    ask_only(&mut plan, 7, group, &|_| true);
+    ask_only(&mut plan, 9, group, &|_| true);
     let moves = (0..12).map(|shard| Planned {
-        at: 4 * SECOND + shard as u64 * SECOND / 6,
+        at: WARM * SECOND + shard as u64 * SECOND / 6,
         action: Action::Request(shard, json!({"type": "move", "shard": shard, "to": group})),
     });
-    plan.items.extend(moves.chain([kill(outside(group), 7..12)]));
+    plan.items.extend(moves.chain([kill(outside(group), 9..14)]));
     trial.play(&test, &plan, &|judged| {
         if let Some(call) = judged.run.calls.iter().find(|call| call.kind() == "move" && !call.is_ok("move"))
         {
             return Err(format!("a move failed without any fault:\n  {call}"));
         }
-        served(judged, 9..12, "to the group that was given all shards", &|call| call.node / 3 == group)
+        served(judged, 11..14, "to the group that was given all shards", &|call| call.node / 3 == group)
     })
 }
 
