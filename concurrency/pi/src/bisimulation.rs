@@ -176,9 +176,13 @@ impl Game<'_> {
         // Each state comes with whether the label has been matched on the way to it.
         let mut queue = vec![(sides[usize::from(1 - mover)], is_weak && label == self.silent)];
         let mut seen = HashSet::new();
-        let (mut answers, mut best, mut most_rounds, mut at) = (0, None, 0, 0);
+        let (mut answers, mut best, mut most_rounds, mut at) = (0, None, 0, 0usize);
         while let Some(&(state, is_matched)) = queue.get(at) {
             at += 1;
+            // Silent moves can permute n names in n! ways without reaching a new state.
+            if at.is_multiple_of(1024) {
+                self.space.ask(self.pairs.len())?;
+            }
             let mut next = Vec::new();
             if is_matched {
                 let sides = if mover == 0 { [to, state] } else { [state, to] };

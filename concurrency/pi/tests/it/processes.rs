@@ -1,5 +1,5 @@
 //! Stepping, deadlocks, limits and syntax.
-use synod_pi::{Exploration, Program, Stop, explore, step};
+use synod_pi::{Equivalence, Exploration, Program, Stop, compare, explore, step};
 
 use crate::bisimilar;
 
@@ -60,6 +60,21 @@ fn every_kind_of_growth_meets_a_limit() {
         let found = explored(&agents, process);
         assert_eq!((found.stop, found.deadlock), (Some(stop), None), "{process}");
     }
+}
+
+#[test]
+fn the_search_for_one_weak_answer_meets_a_limit() {
+    let agents = "agent Mix(a,b,c,d,e,f,g,h) = t.Mix<b,c,d,e,f,g,h,a> + t.Mix<b,a,c,d,e,f,g,h>";
+    let mut program = Program::parse(agents).unwrap();
+    let sides = ["done", "Mix<a,b,c,d,e,f,g,h>"]
+        .map(|rest| program.process(&format!("(^a,b,c,d,e,f,g,h)'out<a,b,c,d,e,f,g,h>.{rest}")).unwrap());
+    let mut most = 0;
+    let found = compare(&program, sides, Equivalence::Weak, &mut |_, bytes| {
+        most = bytes;
+        bytes < 500_000
+    });
+    assert_eq!(found, Err(Stop::Asked));
+    assert!(most < 1_000_000, "{most}");
 }
 
 #[test]
