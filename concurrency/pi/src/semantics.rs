@@ -110,6 +110,11 @@ impl<'p> Stepper<'p> {
         Ok(moves)
     }
 
+    /// Whether the state has no prefix left. A sum such as `0 + [a=b]P` is a component, but it equals `0`.
+    pub(crate) fn has_ended(&mut self, state: &[u32]) -> bool {
+        self.offers(&components(self.program, state), false).is_ok_and(|offers| offers.is_empty())
+    }
+
     /// At the top, a prefix on a private channel can only meet another component.
     fn offers(&mut self, components: &[Component], is_top: bool) -> Result<Vec<Offer>, Stop> {
         // Each offer comes with its component, and with its kind, arity and channel.

@@ -55,7 +55,7 @@ pub fn explore(program: &Program, process: Process, goes_on: GoesOn<'_>) -> Expl
             break;
         }
         match space.edges(state) {
-            Ok(edges) if edges.is_empty() && !space.states.get(state).is_empty() => {
+            Ok(edges) if edges.is_empty() && !Stepper::new(program).has_ended(space.states.get(state)) => {
                 deadlocks += 1;
                 first = first.or(Some(state));
             }

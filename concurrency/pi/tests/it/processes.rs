@@ -20,7 +20,9 @@ fn the_handover_meets_its_specification_and_is_no_plain_buffer() {
 
 #[test]
 fn a_deadlock_is_a_stuck_process_other_than_nil() {
-    assert_eq!(explored(HANDOVER, "a.'b | t").deadlock, None);
+    for process in ["a.'b | t", "a.(0 + 0)", "a(x).([x=b]c + [x=d]c)"] {
+        assert_eq!(explored(HANDOVER, process).deadlock, None, "{process}");
+    }
     let found = explored(HANDOVER, "(^x)(a.b.x + c.'x | 0)");
     let walk = found.deadlock.unwrap();
     assert_eq!((found.deadlocks, walk.taken.len(), walk.next.len()), (2, 1, 0));
