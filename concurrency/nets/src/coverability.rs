@@ -17,8 +17,12 @@ pub(crate) fn decide(net: &Net, conditions: &[Condition], analysis: &mut Analysi
     let (mut parents, mut unexplored) = (vec![None], vec![0]);
     let mut has_fired = vec![false; net.transitions.len()];
     let mut is_covered = vec![false; conditions.len()];
-    while let Some(current) = unexplored.pop() {
-        if !goes_on(parents.len(), markings.bytes() + 24 * parents.len()) || parents.len() >= Markings::MOST {
+    let mut must_stop = |markings: &Markings| {
+        let all = markings.len();
+        !goes_on(all, markings.bytes() + 24 * all) || all >= Markings::MOST
+    };
+    'graph: while let Some(current) = unexplored.pop() {
+        if must_stop(&markings) {
             analysis.end = End::Stopped;
             break;
         }
@@ -37,6 +41,10 @@ pub(crate) fn decide(net: &Net, conditions: &[Condition], analysis: &mut Analysi
             if markings.insert(&next).1 {
                 unexplored.push(parents.len());
                 parents.push(Some(current));
+                if must_stop(&markings) {
+                    analysis.end = End::Stopped;
+                    break 'graph;
+                }
             }
         }
     }

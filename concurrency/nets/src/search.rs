@@ -86,6 +86,11 @@ fn search_with(bits: usize, net: &Net, conditions: &[Condition], goes_on: GoesOn
                 if adds_tokens[t] && pump.is_none() && comparisons > 0 {
                     pump = graph.pump(net, successor as usize, &mut comparisons);
                 }
+                // The successors of one marking alone can pass the memory limit.
+                let all = graph.parents.len();
+                if all.is_multiple_of(256) && !goes_on(all, graph.bytes()) {
+                    break 'search if pump.is_some() { End::Covered } else { End::Stopped };
+                }
             }
         }
         if graph.starts[current] == graph.successors.len() {

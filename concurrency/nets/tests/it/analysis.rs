@@ -111,6 +111,21 @@ fn a_stopped_search_claims_nothing() {
 }
 
 #[test]
+fn a_limit_holds_among_the_successors_of_one_marking() {
+    let mut net = Net::new("wide");
+    for at in 0..1000 {
+        let place = net.place(&format!("p{at}"), 0);
+        net.transition(&format!("t{at}"), &[], &[place]);
+    }
+    let mut most = 0;
+    let found = analyse(&net, &[], &mut |states, _| {
+        most = states.max(most);
+        states < 10
+    });
+    assert_eq!((found.end, most), (End::Stopped, 256));
+}
+
+#[test]
 fn the_sum_of_two_invariants_is_left_out() {
     let mut net = Net::new("crossed");
     let [a, b, c, d] = ["a", "b", "c", "d"].map(|name| net.place(name, 0));
