@@ -34,7 +34,9 @@ impl Condition {
                     }
                 };
             let mut places = Vec::new();
-            for name in sum.split('+').map(str::trim) {
+            // The name of a place may itself have a plus sign, as in `NAD+`.
+            let is_one_name = net.places.iter().any(|place| place.name == sum.trim());
+            for name in sum.split(|sign: char| sign == '+' && !is_one_name).map(str::trim) {
                 places.push(net.places.iter().position(|place| place.name == name).ok_or_else(|| {
                     let some: Vec<_> = net.places.iter().take(8).map(|place| &*place.name).collect();
                     let more = if net.places.len() > some.len() { ", …" } else { "" };

@@ -214,8 +214,8 @@ fn check_depth(text: &str) -> Result<(), ReadError> {
     let (mut depth, mut rest) = (0usize, text);
     while let Some((_, inside)) = rest.split_once('<') {
         let ends = [("!--", "-->"), ("![CDATA[", "]]>"), ("?", "?>")];
-        if let Some((_, end)) = ends.iter().find(|(start, _)| inside.starts_with(start)) {
-            rest = inside.split_once(end).map_or("", |(_, after)| after);
+        if let Some((start, end)) = ends.iter().find(|(start, _)| inside.starts_with(start)) {
+            rest = inside[start.len()..].split_once(end).map_or("", |(_, after)| after);
             continue;
         }
         // A `>` within quotes does not end the tag.
@@ -251,8 +251,9 @@ fn has_only(node: Node<'_, '_>, known: &[&str]) -> Result<(), ReadError> {
             return Err(refusal(child, name, &format!("<{name}>")));
         }
     }
-    // The reader takes these two only as elements, so it would miss their values as attributes.
-    let is_known = |name: &str| known.contains(&name) && !["initialMarking", "inscription"].contains(&name);
+    // The reader takes these only as elements, so it would miss their values as attributes.
+    let is_known =
+        |name: &str| known.contains(&name) && !["initialMarking", "inscription", "arctype"].contains(&name);
     match node.attributes().map(|attribute| attribute.name()).find(|name| !is_known(name)) {
         Some(name) => Err(refusal(node, name, &format!("the attribute `{name}`"))),
         None => Ok(()),

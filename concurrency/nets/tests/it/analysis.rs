@@ -163,4 +163,6 @@ fn conditions_compare_sums() {
     for text in ["", "c", "a,", "a != 1", "a >= b", "a => 1", "a = -1", "a < 0"] {
         assert!(holds(text).is_err(), "{text}");
     }
+    net.place("a+b", 0);
+    assert!(Condition::parse(&net, "a+b = 1").unwrap().holds(&[0, 0, 1]));
 }

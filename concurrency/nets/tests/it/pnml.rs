@@ -43,12 +43,14 @@ fn mistakes_and_other_kinds_of_net_are_named_with_their_line() {
     refused("<html/>", 1, "not PNML");
     refused("<pnml>\n<net>\n", 2, "not well-formed");
     refused(&"<a b='/>'>".repeat(100_000), 1, "nested");
+    refused(&format!("<a><!--> <b ' -->{}", "<a>".repeat(200)), 1, "nested");
     let pages = [
         ("<place id='q'><hlinitialMarking/></place>", "coloured nets"),
         ("<transition id='u'><delay/></transition>", "timed nets"),
         ("<arc id='a' source='p' target='t' type='timed'/>", "timed nets"),
         ("<arc id='a' source='p' target='t'><type value='inhibitor'/></arc>", "`inhibitor` is not supported"),
         ("<arc id='a' source='p' target='t'><arctype><text>reset</text></arctype></arc>", "`reset`"),
+        ("<arc id='a' source='p' target='t' arctype='inhibitor'/>", "the attribute `arctype`"),
         ("<place id='q'><capacity><text>1</text></capacity></place>", "<capacity> is not supported"),
         ("<place id='q' initialMarking='1'/>", "the attribute `initialMarking`"),
         ("<place id='q'><initialMarking><text>-1</text></initialMarking></place>", "not `-1`"),
