@@ -39,6 +39,8 @@ pub(crate) const NEVER: &str = "never";
 pub(crate) const LEADER: &str = "synod-leader";
 /// A refusal for overload has this fact if the node is answering other calls.
 pub(crate) const EXPECTED_WAIT: &str = "expected_wait_ms";
+/// A refusal for overload names the node that made it in this fact.
+pub(crate) const REFUSED_BY: &str = "node_id";
 const OVERLOADED: &str = "the cluster is overloaded, and the call has not taken effect; try again later";
 const OTHER_CLUSTER: &str = "this node is of another cluster";
 
@@ -291,9 +293,11 @@ impl Connections {
 
             let cause = Reason::of(&status);
             let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
-            may_have_written |= may_write && cause != Some(Reason::Overloaded);
-            may_start_over = is_overload && !may_have_written;
             let facts = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
+            // An older node passes on the leader's refusal unchanged, although it may have logged the call while it led.
+            let was_forwarded = self.stays && facts.get(REFUSED_BY) != Some(&(self.next + 1).to_string());
+            may_have_written |= may_write && (cause != Some(Reason::Overloaded) || was_forwarded);
+            may_start_over = is_overload && !may_have_written;
             let leader =
                 facts.get("leader_id").and_then(|id| id.parse::<usize>().ok()).filter(|_| !self.stays);
             // An overloaded node that answers other calls is the right one. One that answers none may have lost its place.

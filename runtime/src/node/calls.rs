@@ -12,7 +12,7 @@ use tonic::Status;
 
 use super::backlog::Backlog;
 use crate::{
-    client::EXPECTED_WAIT,
+    client::{EXPECTED_WAIT, REFUSED_BY},
     proto::Session,
     store::{Reason, answers_a_read},
 };
@@ -56,10 +56,11 @@ pub(super) struct Calls {
     pub(super) expired: u64,
 }
 
-/// The refusal of a try that the algorithm has not seen.
-pub(super) fn overloaded(why: &str, expected_wait: Option<Duration>) -> Status {
+/// The refusal of a try that the algorithm has not seen. It names its node, because an older follower passes it on unchanged.
+pub(super) fn overloaded(id: NodeId, why: &str, expected_wait: Option<Duration>) -> Status {
     let why = format!("this node is overloaded: {why}. This try has not taken effect; try again later");
-    Reason::Overloaded.status(why, expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string())))
+    let wait = expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string()));
+    Reason::Overloaded.status(why, wait.into_iter().chain([(REFUSED_BY, id.0.to_string())]))
 }
 
 /// A session as the metadata of an error.
@@ -172,7 +173,7 @@ impl Calls {
         };
         self.refused += 1;
         self.backlog.on_refusal();
-        Some(overloaded(&why, expected_wait))
+        Some(overloaded(self.id, &why, expected_wait))
     }
 
     pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>, now: Instant) -> bool {

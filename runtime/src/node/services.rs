@@ -107,7 +107,7 @@ impl Services {
             TrySendError::Closed(_) => gone(),
             TrySendError::Full(_) => {
                 self.facts.queue_overflows.fetch_add(1, Relaxed);
-                overloaded("its queue is full", None)
+                overloaded(self.facts.id, "its queue is full", None)
             }
         };
         self.asks.try_send(Ask { session, request, parent, deadline, reply }).map_err(busy)?;

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use synod_protocol::NodeId;
 use synod_runtime::{
     CallError, Client, Operation, Outcome,
     proto::{
@@ -85,11 +86,13 @@ impl Calls for Scripted {
     }
 }
 
-fn call(
-    test: &str,
-    seconds: u64,
-    script: fn(usize) -> Option<Status>,
-) -> (Result<Outcome, CallError>, Vec<(usize, u64)>) {
+type Called = (Result<Outcome, CallError>, Vec<(usize, u64)>);
+
+fn call(test: &str, seconds: u64, script: fn(usize) -> Option<Status>) -> Called {
+    call_at(None, test, seconds, script)
+}
+
+fn call_at(node: Option<NodeId>, test: &str, seconds: u64, script: fn(usize) -> Option<Status>) -> Called {
     let (config, tries) = (config(test, false), Tries::default());
     for (member, id) in config.nodes.iter().zip(1..) {
         let port = std::net::TcpListener::bind(&member.address).expect("it is free");
@@ -103,7 +106,8 @@ fn call(
             })
         });
     }
-    let mut client = Client::new(&config).expect("it needs no certificate");
+    let client = node.map_or_else(|| Client::new(&config), |node| Client::at(&config, node));
+    let mut client = client.expect("it needs no certificate");
     let result = client.call(&Operation::Call("1".into()), Duration::from_secs(seconds));
     let tries = tries.lock().expect("no thread panics").clone();
     (result, tries)
@@ -120,6 +124,16 @@ fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
     assert_eq!(result, Ok(Outcome::Json("1".into())));
     // The client stays with a node that answers other calls, and keeps its session from the redirect on.
     assert_eq!(tries, [(2, 1), (2, 2), (2, 3), (1, 3), (1, 3), (2, 3)]);
+}
+
+#[test]
+fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {
+    let (result, tries) = call_at(Some(NodeId(1)), "passed-on", 60, |tries| match tries {
+        1 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "1")])),
+        2 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "2")])),
+        _ => None,
+    });
+    assert_eq!((result, tries), (Ok(Outcome::Json("1".into())), vec![(1, 1), (1, 2), (1, 2)]));
 }
 
 #[test]
