@@ -22,8 +22,9 @@ pub(super) const MOST_CALLS: usize = 1_024;
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 /// A node admits every call while fewer wait. Its estimate of the wait may be wrong, and these calls correct it.
 const LEAST_CALLS: usize = 32;
-/// An answer that comes after its client has given up shows that `LEAST_CALLS` are too many. This number then holds for a while.
-const LEAST_CALLS_IF_LATE: (usize, Duration) = (4, Duration::from_secs(10));
+/// An answer that comes after its client has given up shows that `LEAST_CALLS` are too many. The node then starts from this number,
+/// and adds one each second. A jump back to `LEAST_CALLS` would make a whole queue of calls late again.
+const LEAST_CALLS_IF_LATE: usize = 4;
 /// The node remembers the latest write of this many clients, and then starts over.
 const MOST_CLIENTS: usize = 1 << 16;
 
@@ -159,8 +160,8 @@ impl Calls {
     /// margin for errors of the estimate.
     fn overload(&mut self, caller: Option<Caller>, left: Duration, now: Instant) -> Option<Status> {
         let expected_wait = self.backlog.expected_wait(now);
-        let was_late = self.last_late_answer.is_some_and(|then| now - then < LEAST_CALLS_IF_LATE.1);
-        let least = if was_late { LEAST_CALLS_IF_LATE.0 } else { LEAST_CALLS };
+        let regained = |then: Instant| LEAST_CALLS_IF_LATE + (now - then).as_secs() as usize;
+        let least = self.last_late_answer.map_or(LEAST_CALLS, regained).min(LEAST_CALLS);
         let why = match expected_wait {
             _ if self.waiting.len() >= MOST_CALLS => format!("{MOST_CALLS} calls wait"),
             _ if self.waiting.len() < least => return None,

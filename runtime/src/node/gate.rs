@@ -80,7 +80,7 @@ impl AsRef<[u8]> for Counted {
 }
 
 async fn bounded(response: http::Response<Body>, place: &Arc<Place>) -> Result<http::Response<Body>, Status> {
-    if Status::from_header_map(response.headers()).is_some() {
+    if response.headers().contains_key("grpc-status") {
         return Ok(response);
     }
     let (head, mut body) = response.into_parts();

@@ -101,6 +101,15 @@ fn three_times_the_load_keeps_the_rate_of_useful_answers() {
 }
 
 #[test]
+fn a_lasting_overload_does_not_fill_the_queue_again() {
+    let mut node = Node::new();
+    node.run(3_000, 600, 0, 100 * MS);
+    let late = node.late;
+    node.run(9_000, 600, 0, 100 * MS);
+    assert_eq!(node.late, late);
+}
+
+#[test]
 fn answers_in_batches_do_not_mislead_the_estimate() {
     for batch in [4, 13, 19, 22, 30] {
         let mut node = Node { batch, ..Node::new() };

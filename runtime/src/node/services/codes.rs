@@ -62,15 +62,17 @@ where
                     }
                 },
             };
-            // No service of a node answers OUT_OF_RANGE by itself.
-            Ok(match Status::from_header_map(response.headers()) {
-                Some(status) if status.code() == Code::OutOfRange => {
+            // No service of a node answers OUT_OF_RANGE by itself. Other statuses are not decoded, so that a refusal stays cheap.
+            let code = response.headers().get("grpc-status").map(|code| Code::from_bytes(code.as_bytes()));
+            let too_long = code.filter(|code| *code == Code::OutOfRange);
+            Ok(match too_long.and_then(|_| Status::from_header_map(response.headers())) {
+                Some(status) => {
                     let why = status
                         .message()
                         .replace("Error, decoded message length too large", "the request is too long");
                     Reason::RequestTooLong.status(why, []).into_http()
                 }
-                _ => response,
+                None => response,
             })
         })
     }
