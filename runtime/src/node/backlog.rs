@@ -3,6 +3,8 @@
 //! The node measures in *rounds*. A round watches the calls that were open at its start, and ends when all are answered, or after
 //! [`ROUND`] if some are. Later calls do not count, so quick reads cannot hide a queue of writes. A round that leaves calls over shows
 //! a standing queue, and only then does the node refuse calls. A burst that drains at once shows none, and a stall ends no round.
+//!
+//! A call that a later write has passed stands in no queue: the algorithm has dropped it, or it waits by design, as for a job or a lock.
 use std::{
     collections::HashMap,
     time::{Duration, Instant},
@@ -35,12 +37,25 @@ struct Round {
     left: usize,
     answered: u32,
     last_answer: Instant,
+    /// When the newest of the watched and answered writes was admitted.
+    newest_write: Option<Instant>,
+    /// The algorithm has answered some call, watched or not.
+    has_moved: bool,
     has_refused: bool,
 }
 
 impl Round {
     fn new(number: u64, left: usize, now: Instant) -> Round {
-        Round { number, began: now, left, answered: 0, last_answer: now, has_refused: false }
+        Round {
+            number,
+            began: now,
+            left,
+            answered: 0,
+            last_answer: now,
+            newest_write: None,
+            has_moved: false,
+            has_refused: false,
+        }
     }
 }
 
@@ -56,8 +71,15 @@ impl Backlog {
 
     /// How long a new call would wait. `None`: no queue stands, or the queue does not move.
     pub(super) fn expected_wait(&mut self, now: Instant) -> Option<Duration> {
-        let Round { number, began, left, answered, last_answer, has_refused } = self.round;
-        if left == 0 || (answered > 0 && now - began >= ROUND) {
+        let Round { number, began, left, answered, last_answer, newest_write, has_moved, has_refused } =
+            self.round;
+        // A round that watches only dropped calls must end too, or the node would not see an overload begin.
+        let is_stuck = has_moved && now - began >= MEMORY;
+        if left == 0 || (answered > 0 && now - began >= ROUND) || is_stuck {
+            if let Some(admitted) = newest_write.filter(|_| left > 0) {
+                self.forget(now - admitted, now);
+            }
+            let left = self.round.left;
             let took = if left == 0 { last_answer } else { now } - began;
             if answered > 0 && took < MEMORY {
                 self.busy = self.busy * 3 / 4 + took;
@@ -82,8 +104,11 @@ impl Backlog {
         }
     }
 
-    pub(super) fn on_answer(&mut self, caller: Caller, now: Instant) {
-        if self.open.remove(&caller).is_some_and(|(_, round)| round < self.round.number) {
+    pub(super) fn on_answer(&mut self, caller: Caller, is_write: bool, now: Instant) {
+        let Some((admitted, round)) = self.open.remove(&caller) else { return };
+        self.round.has_moved = true;
+        if round < self.round.number {
+            self.round.newest_write = self.round.newest_write.max(is_write.then_some(admitted));
             self.round.left -= 1;
             self.round.answered += 1;
             self.round.last_answer = now;

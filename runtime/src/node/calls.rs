@@ -182,9 +182,10 @@ impl Calls {
         if !is_awaited && matches!(answer, Answer::Done(_)) && self.backlog.contains(caller) {
             self.last_late_answer = Some(now);
         }
-        self.backlog.on_answer(caller, now);
+        let is_write = matches!(&answer, Answer::Done(json) if !answers_a_read(json));
+        self.backlog.on_answer(caller, is_write, now);
         // Reads leave no mark in the replicated sessions, so an earlier call is still answered after them.
-        if matches!(&answer, Answer::Done(json) if !answers_a_read(json)) {
+        if is_write {
             if self.latest.len() == MOST_CLIENTS {
                 self.latest.clear();
             }
@@ -197,7 +198,7 @@ impl Calls {
     }
 
     pub(super) fn fail(&mut self, caller: Caller, status: Status, now: Instant) {
-        self.backlog.on_answer(caller, now);
+        self.backlog.on_answer(caller, false, now);
         if let Some((_, reply)) = self.waiting.remove(&caller) {
             let _ = reply.send(Err(status));
         }

@@ -153,6 +153,31 @@ fn calls_that_the_algorithm_has_dropped_do_not_shut_out_new_ones() {
 }
 
 #[test]
+fn a_dropped_call_does_not_hide_an_overload() {
+    let mut node = Node::new();
+    node.offer(None, 1_000 * MS).expect("the node is idle");
+    node.run(1_100, 100, 0, 1_000 * MS);
+    node.run(8_000, 600, 0, 1_000 * MS);
+    assert!(node.in_time >= 1_000, "{}", node.in_time);
+}
+
+#[test]
+fn calls_that_a_later_write_has_passed_are_no_queue() {
+    let start = Instant::now();
+    let caller = |number| Caller { client: ClientId(7), number, via: NodeId(1) };
+    let expected_wait = |is_write| {
+        let mut backlog = Backlog::new(start);
+        (1..=100).for_each(|number| backlog.on_admission(caller(number), start));
+        backlog.on_admission(caller(101), start + MS);
+        assert_eq!(backlog.expected_wait(start + 2 * MS), None);
+        backlog.on_answer(caller(101), is_write, start + 3 * MS);
+        backlog.expected_wait(start + 200 * MS)
+    };
+    assert_eq!(expected_wait(true), None);
+    assert!(expected_wait(false).is_some(), "a read may pass a queue of writes");
+}
+
+#[test]
 fn a_further_try_of_an_open_call_is_admitted() {
     let mut node = Node::new();
     node.run(3_000, 600, 0, 1_000 * MS);
