@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use synod_protocol::{Caller, Effects, NodeId, Time};
-use synod_rpc_policies::{Hedge, Next, Ticket, draw};
+use synod_rpc_policies::{Circuit, Hedge, Next, Ticket, draw};
 
 use crate::{AttemptId, CallId, Failure, Message, Outcome, Rpc, RpcEvent, Semantics, Timer};
 
@@ -152,6 +152,7 @@ impl Rpc {
             let next = hedge.on_failure(|| self.try_hedge(serial, out));
             return self.follow(serial, hedge, next, why, out);
         }
+        let unspent = self.policies.budget;
         if !self.may_retry(made) {
             return self.end(serial, Err(why), out);
         }
@@ -159,6 +160,7 @@ impl Rpc {
         let random = if range.is_empty() { 0 } else { u64::from(out.choose(1 << 16)) << 48 };
         let wait = draw(&range, random);
         if deadline.is_some_and(|deadline| deadline <= out.now().after(wait)) {
+            self.policies.budget = unspent;
             return self.end(serial, Err(why), out);
         }
         self.call(serial).waited = wait;
@@ -179,8 +181,20 @@ impl Rpc {
         self.follow(serial, hedge, next, Failure::TimedOut, out);
     }
 
+    /// Sends a hedge if the policies allow one. A hedge that does not leave costs no token.
     fn try_hedge(&mut self, serial: u64, out: &mut Effects<Self>) -> bool {
-        self.policies.budget.try_retry() && self.attempt(serial, out).is_ok()
+        let open = &self.calls[&serial];
+        let breaker = self.breakers.get(&self.callee(open.id, open.made));
+        // The loser of a race is abandoned, and an abandoned probe opens its breaker again. So a probe does not join a race.
+        if !open.under_way.is_empty() && breaker.is_some_and(|it| it.circuit() == Circuit::HalfOpen) {
+            return false;
+        }
+        let unspent = self.policies.budget;
+        let is_sent = self.policies.budget.try_retry() && self.attempt(serial, out).is_ok();
+        if !is_sent {
+            self.policies.budget = unspent;
+        }
+        is_sent
     }
 
     fn follow(&mut self, serial: u64, hedge: Hedge, next: Next, why: Failure, out: &mut Effects<Self>) {

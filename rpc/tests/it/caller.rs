@@ -1,7 +1,7 @@
 //! Retries, budgets, hedges, breakers, bulkheads and deadlines.
 use std::time::Duration;
 
-use synod_protocol::{Caller, ClientId, Effect, Effects, Input, NodeId, Time};
+use synod_protocol::{Caller, ClientId, Effect, Effects, Input, Node, NodeId, Time};
 use synod_rpc::{Config, Earning, Failure, Ledger, Message, Rpc, Timer, Work, policies::Jitter};
 
 use crate::{attempts, called, outcome, pair, timeout};
@@ -83,6 +83,36 @@ fn an_open_breaker_sends_nothing_and_keeps_no_permit() {
 }
 
 #[test]
+fn hedges_do_not_keep_a_breaker_from_closing() {
+    let (mut cluster, _) = called(Config { breaker: Some(1), hedge_after: Some(MS(10)), ..pair() });
+    cluster.fire(1, timeout(1, 1));
+    cluster.drop_if(|_| true);
+    cluster.fire(1, Timer::Breaker(NodeId(2)));
+    for number in 2..=3 {
+        assert_eq!(cluster.node(1).view().tripped, 1);
+        let client = cluster.call(1, 1, number, Work);
+        assert_eq!(outcome(&cluster, client), None, "call {number} is a probe");
+        cluster.fire(1, Timer::Hedge(number));
+        cluster.deliver();
+        cluster.fire(2, Timer::Served(number - 1));
+        cluster.deliver();
+    }
+    assert_eq!(cluster.node(1).view().tripped, 0);
+}
+
+#[test]
+fn a_hedge_that_the_bulkhead_refuses_costs_no_token() {
+    let (budget, hedge_after) = (Some(Earning::PerSuccess), Some(MS(10)));
+    let (mut cluster, _) =
+        called(Config { budget, budget_ceiling: 1, hedge_after, bulkhead: Some(1), ..pair() });
+    cluster.fire(1, Timer::Hedge(1));
+    cluster.fire(1, timeout(1, 1));
+    cluster.call(1, 1, 2, Work);
+    cluster.fire(1, timeout(2, 1));
+    assert_eq!(attempts(&cluster, 1).len(), 3);
+}
+
+#[test]
 fn a_slow_server_does_not_take_the_permits_of_another() {
     let (mut cluster, _) = called(Config { nodes: 3, bulkhead: Some(1), ..pair() });
     let [other, same] = [2, 3].map(|client| cluster.call(1, client, 1, Work));
@@ -130,6 +160,17 @@ fn a_deadline_travels_as_the_time_left_and_only_shrinks() {
     assert_eq!(left(sent(&mut n2, 3_601_000, retry)), Some(MS(405)));
     assert_eq!(sent(&mut n2, 3_601_450, Input::Timer(timeout(1, 1))), None);
     assert_eq!(sent(&mut n1, 1_500, Input::Timer(timeout(1, 2))), None);
+}
+
+#[test]
+fn a_retry_that_the_deadline_forbids_costs_no_token() {
+    let budget = Some(Earning::PerSuccess);
+    let config = Config { budget, budget_ceiling: 1, deadline: Some(MS(1_500)), ..pair() };
+    let mut node = Effects::<Rpc>::default().boot(Time::ZERO, NodeId(1), &config, Ledger::default());
+    assert!(sent(&mut node, 0, Input::Request(CLIENT, Work)).is_some());
+    assert_eq!(sent(&mut node, 1_500, Input::Timer(timeout(1, 1))), None);
+    assert!(sent(&mut node, 2_000, Input::Request(Caller { number: 2, ..CLIENT }, Work)).is_some());
+    assert!(sent(&mut node, 3_000, Input::Timer(timeout(2, 1))).is_some());
 }
 
 #[test]
