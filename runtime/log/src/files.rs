@@ -93,7 +93,8 @@ impl Folder for OsFolder {
 
 impl File for fs::File {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
-        let (mut file, mut bytes) = (self, Vec::new());
+        // With room for a small range, one system call reads all of it.
+        let (mut file, mut bytes) = (self, Vec::with_capacity(range.len().min(64 << 10)));
         file.seek(SeekFrom::Start(range.start as u64))?;
         file.take(range.len() as u64).read_to_end(&mut bytes)?;
         Ok(bytes.into())
