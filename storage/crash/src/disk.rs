@@ -1,0 +1,126 @@
+//! Files and names with a cached and a durable copy, and the effect of a power failure on them.
+use std::{collections::BTreeMap, sync::Arc};
+
+use synod_runtime_log::segment::SECTOR;
+
+use crate::Rng;
+
+/// A name leads to an index of [`Disk::files`].
+type Names = BTreeMap<Arc<str>, usize>;
+
+/// Copies of a disk share the files that neither has changed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Disk {
+    pub(crate) files: Vec<Arc<Content>>,
+    pub(crate) names: Names,
+    durable_names: Names,
+    unsynced_names: Vec<NameChange>,
+}
+
+/// A creation has only `to`, a removal only `from`, and a rename both.
+#[derive(Clone, Debug)]
+pub(crate) struct NameChange {
+    pub(crate) file: usize,
+    pub(crate) from: Option<Arc<str>>,
+    pub(crate) to: Option<Arc<str>>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Content {
+    pub(crate) bytes: Vec<u8>,
+    /// The earlier versions of `bytes`. The first one is durable, and the list is empty if `bytes` is.
+    earlier: Vec<Arc<[u8]>>,
+}
+
+impl Disk {
+    pub(crate) fn change_name(&mut self, change: NameChange) {
+        change.apply(&mut self.names);
+        self.unsynced_names.push(change);
+    }
+
+    pub(crate) fn sync_names(&mut self) {
+        self.unsynced_names.drain(..).for_each(|change| change.apply(&mut self.durable_names));
+    }
+
+    /// Keeps any subset of the unsynced changes of names, and tears each unsynced file. Returns a description of each loss.
+    pub(crate) fn lose_power(&mut self, rng: &mut Rng) -> Vec<String> {
+        let mut lost = Vec::new();
+        let bias = Bias::draw(rng);
+        for change in self.unsynced_names.drain(..) {
+            match (bias.pick(rng, 1) == 1, &change.from, &change.to) {
+                (true, ..) => change.apply(&mut self.durable_names),
+                (_, Some(from), Some(to)) => lost.push(format!("the rename of {from} to {to}")),
+                (_, Some(from), _) => lost.push(format!("the removal of {from}")),
+                (_, _, to) => lost.extend(to.iter().map(|to| format!("the creation of {to}"))),
+            }
+        }
+        self.names.clone_from(&self.durable_names);
+        for (name, &file) in &self.names {
+            if !self.files[file].earlier.is_empty() && Arc::make_mut(&mut self.files[file]).tear(rng) {
+                lost.push(format!("unsynced bytes of {name}"));
+            }
+        }
+        lost
+    }
+}
+
+impl NameChange {
+    fn apply(&self, names: &mut Names) {
+        if self.from.is_some() {
+            // The file may still have an older name if an earlier rename was lost.
+            names.retain(|_, file| *file != self.file);
+        }
+        names.extend(self.to.clone().map(|to| (to, self.file)));
+    }
+}
+
+impl Content {
+    /// Returns the bytes for a change, and remembers their present version.
+    pub(crate) fn change(&mut self) -> &mut Vec<u8> {
+        self.earlier.push(self.bytes.as_slice().into());
+        &mut self.bytes
+    }
+
+    pub(crate) fn sync(&mut self) {
+        self.earlier.clear();
+    }
+
+    /// Gives the length and each sector any value that it has had since the last sync. Returns whether that has lost anything.
+    pub(crate) fn tear(&mut self, rng: &mut Rng) -> bool {
+        let version = |index: usize| self.earlier.get(index).map_or(&self.bytes[..], |bytes| bytes);
+        let (newest, bias) = (self.earlier.len(), Bias::draw(rng));
+        let mut torn = vec![0; version(bias.pick(rng, newest)).len()];
+        for (index, sector) in torn.chunks_mut(SECTOR).enumerate() {
+            let source = version(bias.pick(rng, newest)).get(index * SECTOR..).unwrap_or_default();
+            let length = source.len().min(sector.len());
+            sector[..length].copy_from_slice(&source[..length]);
+        }
+        let has_lost = torn != self.bytes;
+        *self = Content { bytes: torn, earlier: Vec::new() };
+        has_lost
+    }
+}
+
+/// Independent draws would almost never keep or lose all sectors of a file, and many bugs need just that.
+#[derive(Clone, Copy)]
+enum Bias {
+    Oldest,
+    Newest,
+    MostlyNewest,
+    Any,
+}
+
+impl Bias {
+    fn draw(rng: &mut Rng) -> Bias {
+        [Bias::Oldest, Bias::Newest, Bias::MostlyNewest, Bias::Any][rng.below(4)]
+    }
+
+    fn pick(self, rng: &mut Rng, newest: usize) -> usize {
+        match self {
+            Bias::Oldest => 0,
+            Bias::Newest => newest,
+            Bias::MostlyNewest if rng.below(2) == 0 => newest,
+            Bias::MostlyNewest | Bias::Any => rng.below(newest + 1),
+        }
+    }
+}

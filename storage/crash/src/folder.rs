@@ -1,0 +1,196 @@
+//! A folder in memory that counts file operations, and injects a fault into one of them.
+use std::{
+    borrow::Cow,
+    io,
+    ops::Range,
+    path::Path,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use crate::{
+    File, Folder, Rng,
+    disk::{Content, Disk, NameChange},
+};
+
+/// Each unsynced write keeps a copy of its file, so files must be small.
+const MAX_FILE_BYTES: usize = 16 << 20;
+
+/// A simulated [`Folder`], as one process sees it. Clones are handles to the same folder.
+#[derive(Clone, Debug, Default)]
+pub struct SimFolder(Arc<Mutex<State>>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// The operation and all later ones fail. The next process finds any part of the unsynced changes.
+    PowerFailure,
+    /// The operation and all later ones fail. The next process finds all earlier changes, synced or not.
+    Kill,
+    /// Only this operation fails. A write, sync or change of names may have happened in part or in full.
+    IoError,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct State {
+    pub(crate) disk: Disk,
+    /// The fault to inject, the number of its operation, and a seed for the effect of that operation.
+    pub(crate) plan: Option<(Fault, usize, u64)>,
+    /// For each operation so far, whether it changes the disk.
+    pub(crate) changes: Vec<bool>,
+    /// A description of the operation that the fault has hit.
+    pub(crate) hit: Option<String>,
+    pub(crate) is_dead: bool,
+    /// Operations neither count nor fail while the tester reads the contents.
+    pub(crate) is_paused: bool,
+}
+
+impl SimFolder {
+    /// Returns a copy of the folder as a power failure leaves it. The seed decides which unsynced changes survive.
+    pub fn after_power_failure(&self, seed: u64) -> SimFolder {
+        let mut disk = self.state().disk.clone();
+        disk.lose_power(&mut Rng::new(seed));
+        SimFolder::with(disk)
+    }
+
+    /// Injects a fault into a later operation; 0 is the next one. The seed decides how much of a failed operation happens.
+    pub fn inject(&self, fault: Fault, operation: usize, seed: u64) {
+        let state = &mut *self.state();
+        state.plan = Some((fault, state.changes.len().saturating_add(operation), seed));
+    }
+
+    pub(crate) fn with(disk: Disk) -> SimFolder {
+        SimFolder(Arc::new(Mutex::new(State { disk, ..State::default() })))
+    }
+
+    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Counts an operation and runs its effect. The effect gets random numbers if the operation is to fail with an I/O error.
+    fn operation<T>(
+        &self,
+        (verb, name): (&str, &str),
+        changes: bool,
+        effect: impl FnOnce(&mut Disk, Option<Rng>) -> io::Result<T>,
+    ) -> io::Result<T> {
+        let state = &mut *self.state();
+        if state.is_dead {
+            return Err(io::Error::other("the process has crashed"));
+        } else if state.is_paused {
+            return effect(&mut state.disk, None);
+        }
+        let number = state.changes.len();
+        state.changes.push(changes);
+        let Some((fault, _, seed)) = state.plan.filter(|plan| plan.1 == number) else {
+            return effect(&mut state.disk, None);
+        };
+        state.hit = Some(format!("{verb} {name}"));
+        state.is_dead = fault != Fault::IoError;
+        let mut rng = Rng::new(seed);
+        if !state.is_dead && rng.below(3) > 0 {
+            let _ = effect(&mut state.disk, Some(rng));
+        }
+        Err(io::Error::other("injected fault"))
+    }
+
+    fn move_name(&self, verb: &str, from: &str, to: Option<&str>) -> io::Result<()> {
+        self.operation((verb, from), true, |disk, _| {
+            let file = *disk.names.get(from).ok_or(io::ErrorKind::NotFound)?;
+            disk.change_name(NameChange { file, from: Some(from.into()), to: to.map(Arc::from) });
+            Ok(())
+        })
+    }
+}
+
+impl Folder for SimFolder {
+    fn path(&self) -> &Path {
+        Path::new("simulated")
+    }
+
+    fn names(&self) -> io::Result<Vec<String>> {
+        self.operation(("list", "the folder"), false, |disk, _| {
+            Ok(disk.names.keys().map(|name| String::from(&**name)).collect())
+        })
+    }
+
+    fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
+        let is_new = !self.state().disk.names.contains_key(name);
+        let file = self.operation((if is_new { "create" } else { "open" }, name), is_new, |disk, _| {
+            if !disk.names.contains_key(name) {
+                disk.change_name(NameChange { file: disk.files.len(), from: None, to: Some(name.into()) });
+                disk.files.push(Arc::default());
+            }
+            Ok(disk.names[name])
+        })?;
+        Ok(Box::new(Handle { folder: self.clone(), name: name.into(), file }))
+    }
+
+    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
+        self.move_name("rename", from, Some(to))
+    }
+
+    fn remove(&self, name: &str) -> io::Result<()> {
+        self.move_name("remove", name, None)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        self.operation(("sync", "the folder"), true, |disk, _| {
+            disk.sync_names();
+            Ok(())
+        })
+    }
+}
+
+struct Handle {
+    folder: SimFolder,
+    name: String,
+    file: usize,
+}
+
+impl Handle {
+    fn change(
+        &self,
+        verb: &str,
+        end: usize,
+        effect: impl FnOnce(&mut Content, Option<Rng>),
+    ) -> io::Result<()> {
+        if end > MAX_FILE_BYTES {
+            return Err(io::Error::new(io::ErrorKind::FileTooLarge, "a simulated file holds at most 16 MiB"));
+        }
+        self.folder.operation((verb, &self.name), true, |disk, failing| {
+            effect(Arc::make_mut(&mut disk.files[self.file]), failing);
+            Ok(())
+        })
+    }
+}
+
+impl File for Handle {
+    fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
+        self.folder.operation(("read", &self.name), false, |disk, _| {
+            let bytes = &disk.files[self.file].bytes;
+            Ok(bytes.get(range.start..range.end.min(bytes.len())).unwrap_or_default().to_vec().into())
+        })
+    }
+
+    fn write(&mut self, at: usize, new: &[u8]) -> io::Result<()> {
+        self.change("write", at.saturating_add(new.len()), |content, failing| {
+            let new = failing.map_or(new, |mut rng| &new[..rng.below(new.len() + 1)]);
+            if !new.is_empty() {
+                let bytes = content.change();
+                bytes.resize(bytes.len().max(at + new.len()), 0);
+                bytes[at..at + new.len()].copy_from_slice(new);
+            }
+        })
+    }
+
+    fn cut(&mut self, at: usize) -> io::Result<()> {
+        self.change("cut", at, |content, _| content.change().resize(at, 0))
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        self.change("sync", 0, |content, failing| match failing {
+            // A kernel may drop the pages that it could not write, so a second sync does not bring them back.
+            Some(mut rng) => _ = content.tear(&mut rng),
+            None => content.sync(),
+        })
+    }
+}

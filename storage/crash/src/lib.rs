@@ -1,0 +1,13 @@
+#![doc = include_str!("../README.md")]
+mod subject;
+pub use subject::{Durability, Error, Subject};
+mod tester;
+pub use tester::{Failure, Report, Tester};
+mod run;
+mod folder;
+pub use folder::{Fault, SimFolder};
+mod disk;
+mod rng;
+pub use rng::Rng;
+
+pub use synod_runtime_log::{File, Folder, OsFolder};

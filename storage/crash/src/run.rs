@@ -1,0 +1,162 @@
+//! Runs a workload from one crash to the next, and judges what each recovery finds.
+use std::{
+    panic::{self, AssertUnwindSafe},
+    rc::Rc,
+};
+
+use crate::{Durability, Error, Fault, Rng, SimFolder, Subject, disk::Disk};
+
+/// A workload between two processes. The tester copies it to try several futures.
+pub(crate) struct Run<'a, S: Subject> {
+    subject: &'a S,
+    ops: &'a [S::Op],
+    /// The index of the next operation.
+    next: usize,
+    disk: Disk,
+    /// The states that recovery may find: the last durable one first, and then one for each later operation.
+    allowed: Vec<Rc<S::Model>>,
+    /// The crashes so far, in words.
+    pub(crate) story: Vec<Rc<str>>,
+}
+
+/// The file operations of one process.
+pub(crate) struct Trace {
+    /// For each operation, whether it changes the disk.
+    pub(crate) changes: Vec<bool>,
+    /// The number of operations that recovery took.
+    pub(crate) recovery: usize,
+}
+
+impl<'a, S: Subject> Run<'a, S> {
+    pub(crate) fn new(subject: &'a S, ops: &'a [S::Op]) -> Self {
+        Run { subject, ops, next: 0, disk: Disk::default(), allowed: vec![Rc::default()], story: Vec::new() }
+    }
+
+    pub(crate) fn fork(&self) -> Self {
+        Run { disk: self.disk.clone(), allowed: self.allowed.clone(), story: self.story.clone(), ..*self }
+    }
+
+    /// Drops the rest of the workload, so that later processes only recover.
+    pub(crate) fn end_workload(&mut self) {
+        self.ops = &self.ops[..self.next];
+    }
+
+    /// Runs one process: it recovers, and goes on with the workload. The power fails after its last operation, unless the fault has
+    /// ended it before. An error says which promise the store has broken.
+    pub(crate) fn process(&mut self, fault: Option<(Fault, usize)>, rng: &mut Rng) -> Result<Trace, String> {
+        let folder = SimFolder::with(std::mem::take(&mut self.disk));
+        if let Some((fault, at)) = fault {
+            folder.inject(fault, at, rng.next_u64());
+        }
+        let (mut recovery, mut place) = (0, None);
+        let ended = panic::catch_unwind(AssertUnwindSafe(|| {
+            let mut store = self.subject.open(folder.clone())?;
+            recovery = folder.state().changes.len();
+            let ended = self.work(&mut store, &folder, &mut place);
+            // A crash runs no destructor, so the store's destructor must not reach the disk.
+            folder.state().is_dead = true;
+            ended
+        }));
+        let ended = ended.unwrap_or_else(|panic| {
+            let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
+            Err(Error::Wrong(format!("a panic: {}", text.unwrap_or("no message"))))
+        });
+        let state = std::mem::take(&mut *folder.state());
+        self.disk = state.disk;
+        let fault = fault.filter(|_| state.hit.is_some()).map(|(fault, _)| fault);
+        if let (Some(fault), Some(hit)) = (fault, state.hit) {
+            let what = match fault {
+                Fault::PowerFailure => "the power fails before",
+                Fault::Kill => "the process is killed before",
+                Fault::IoError => "an I/O error hits",
+            };
+            let place = place.map_or("recovery".into(), |index| format!("operation {}", index + 1));
+            self.story.push(format!("in {place}, {what}: {hit}").into());
+        }
+        match (ended, fault) {
+            // A real process would have done nothing after its crash, so its last result does not count.
+            (_, Some(Fault::PowerFailure)) => self.lose_power(rng),
+            (_, Some(Fault::Kill)) => {}
+            (Err(Error::Wrong(what)), _) => return Err(what),
+            (Err(Error::Store(what)), None) => return Err(format!("an error without a fault: {what}")),
+            (Err(_), Some(Fault::IoError)) => self.story.push("the process restarts".into()),
+            (Ok(()), _) => {
+                self.story.push("the power fails while the store is idle".into());
+                self.lose_power(rng);
+            }
+        }
+        Ok(Trace { changes: state.changes, recovery })
+    }
+
+    fn lose_power(&mut self, rng: &mut Rng) {
+        let lost = self.disk.lose_power(rng);
+        if !lost.is_empty() {
+            self.story.push(format!("the disk loses {}", lost.join(", ")).into());
+        }
+    }
+
+    /// Checks the recovered store, and runs the rest of the workload. `place` follows the operations until the fault has hit one.
+    fn work(
+        &mut self,
+        store: &mut S::Store,
+        folder: &SimFolder,
+        place: &mut Option<usize>,
+    ) -> Result<(), Error> {
+        let found = self.read(store, folder)?;
+        let Some(index) = self.allowed.iter().rposition(|state| **state == found) else {
+            let allowed = &self.allowed;
+            return Err(Error::Wrong(format!("recovery finds {found:?}, but must find one of {allowed:?}")));
+        };
+        let mut model = self.allowed[index].clone();
+        self.allowed.truncate(index + 1);
+        if S::SYNCS_ON_OPEN {
+            self.allowed.drain(..index);
+        }
+        let (first, mut errors) = (self.next, 0);
+        while let Some(op) = self.ops.get(self.next) {
+            if folder.state().hit.is_none() {
+                *place = Some(self.next);
+            }
+            self.next += 1;
+            let mut after = model.clone();
+            self.subject.update(Rc::make_mut(&mut after), op);
+            if self.allowed.last() != Some(&after) {
+                self.allowed.push(after.clone());
+            }
+            match self.subject.run(store, op, &after) {
+                _ if folder.state().is_dead => return Ok(()),
+                Ok(Durability::Synced) => (self.allowed, model) = (vec![after.clone()], after),
+                Ok(Durability::Unsynced) => model = after,
+                // After one I/O error the program goes on. A store that keeps refusing is restarted.
+                Err(Error::Store(_)) if errors < 2 && folder.state().hit.is_some() => {
+                    errors += 1;
+                    model = self.expect(store, folder, &[model, after])?;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        if self.next > first { self.expect(store, folder, &[model]).map(drop) } else { Ok(()) }
+    }
+
+    /// Returns the one of these states that the running store has.
+    fn expect(
+        &self,
+        store: &mut S::Store,
+        folder: &SimFolder,
+        states: &[Rc<S::Model>],
+    ) -> Result<Rc<S::Model>, Error> {
+        let found = self.read(store, folder)?;
+        let state = states.iter().find(|state| ***state == found).cloned();
+        state.ok_or_else(|| Error::Wrong(format!("the store has {found:?}, but must have one of {states:?}")))
+    }
+
+    fn read(&self, store: &mut S::Store, folder: &SimFolder) -> Result<S::Model, Error> {
+        if folder.state().is_dead {
+            return Err(Error::Store("the process has crashed".into()));
+        }
+        folder.state().is_paused = true;
+        let found = self.subject.read(store);
+        folder.state().is_paused = false;
+        found
+    }
+}

@@ -1,0 +1,4 @@
+//! The tests of the simulated folder and of the tester.
+mod folder;
+mod verdicts;
+mod node_log;
