@@ -1,0 +1,58 @@
+//! Changes that take effect together.
+use crate::{
+    codec::{self, Change, Reader},
+    error::{Error, Result},
+};
+
+/// Puts and deletes that [`Tree::write`](crate::Tree::write) applies atomically. The last change of a key wins.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Batch {
+    /// The changes, as the log stores them.
+    pub(crate) bytes: Vec<u8>,
+    longest_key: usize,
+}
+
+impl Batch {
+    pub const MAX_KEY_BYTES: usize = 64 << 10;
+    /// The limit for all keys and values of a batch, with a few bytes for each of their lengths.
+    pub const MAX_BYTES: usize = 256 << 20;
+
+    pub fn new() -> Batch {
+        Batch::default()
+    }
+
+    pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> &mut Batch {
+        self.push((key.as_ref(), Some(value.as_ref())))
+    }
+
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) -> &mut Batch {
+        self.push((key.as_ref(), None))
+    }
+
+    fn push(&mut self, (key, value): Change<'_>) -> &mut Batch {
+        self.longest_key = self.longest_key.max(key.len());
+        self.bytes.reserve(key.len() + value.map_or(0, <[u8]>::len) + 8);
+        codec::put_change(&mut self.bytes, (key, value));
+        self
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
+        let limits =
+            [("key", self.longest_key, Batch::MAX_KEY_BYTES), ("batch", self.bytes.len(), Batch::MAX_BYTES)];
+        match limits.into_iter().find(|(_, bytes, most)| bytes > most) {
+            Some((what, bytes, most)) => {
+                Err(Error::Invalid(format!("a {what} has {bytes} bytes, and the limit is {most}")))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// Calls `apply` for each change of an encoded batch. Returns `None` if the batch is malformed.
+pub(crate) fn for_each_change(bytes: &[u8], mut apply: impl FnMut(Change<'_>)) -> Option<()> {
+    let mut reader = Reader(bytes);
+    while !reader.0.is_empty() {
+        apply(reader.change()?);
+    }
+    Some(())
+}
