@@ -102,7 +102,9 @@ const RULES: &[Rule] = &[
         &["serde", "sha2"],
         "it is an application, with its sequential model",
     ),
+    rule("storage", &["runtime-log"], &["thiserror"], "the LSM tree needs only files and frames"),
     // Harnesses.
+    rule("storage-crash", &["runtime-log"], &[], "it tests any storage code, and knows no LSM tree"),
     rule("simulator", &["protocol", "linearizability", "runtime-log"], ANY, HARNESS),
     rule("model-check", &["protocol"], ANY, HARNESS),
     rule(
@@ -187,6 +189,7 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     (FAMILY_LABS, &["lab-checks"]),
     // One unit test needs the steps of some node.
     ("lab-core", &["raft"]),
+    ("storage", &["storage-crash"]),
     // These tests need runs of real algorithms.
     ("tla", &[PARTS, "lab", "lab-checks"]),
     ("cli-verbs", &["lab"]),
