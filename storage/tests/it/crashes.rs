@@ -212,12 +212,14 @@ fn compare(
     }
 }
 
-/// Runs the default number of seeds, or as many as `SYNOD_CRASH_SEEDS` says. Each seed has its own options.
+/// Runs the default number of seeds, or the range in `SYNOD_CRASH_SEEDS`. Each seed has its own options.
 fn check(tester: Tester, default_seeds: u64) -> Report {
-    let seeds = env::var("SYNOD_CRASH_SEEDS")
-        .map_or(default_seeds, |it| it.parse().expect("SYNOD_CRASH_SEEDS is a number"));
+    let seeds = env::var("SYNOD_CRASH_SEEDS").map_or(0..default_seeds, |range| {
+        let ends = range.split_once("..").and_then(|(start, end)| start.parse().ok().zip(end.parse().ok()));
+        ends.map(|(start, end)| start..end).expect("SYNOD_CRASH_SEEDS is a range, such as 0..2000")
+    });
     let mut sum = Report::default();
-    for seed in 0..seeds {
+    for seed in seeds.clone() {
         let lsm = Lsm::of_seed(seed);
         let report =
             tester.check(&lsm, seed..seed + 1).unwrap_or_else(|failure| panic!("{failure}\n{:?}", lsm.0));
@@ -226,7 +228,7 @@ fn check(tester: Tester, default_seeds: u64) -> Report {
         sum.io_errors += report.io_errors;
         sum.in_recovery += report.in_recovery;
     }
-    println!("{seeds} seeds of {tester:?}: {sum:?}");
+    println!("seeds {seeds:?} of {tester:?}: {sum:?}");
     sum
 }
 
