@@ -50,7 +50,7 @@ fn impossible_bytes_are_refused() {
 #[test]
 fn the_bytes_of_a_filter_are_pinned() {
     let mut filter = Bloom::new(4, 10.0);
-    ["", "apple", "exactly8", "a key of more than two words: é"].iter().for_each(|key| filter.insert(key));
+    ["", "apple", "exactly8", "more than two words: é"].iter().for_each(|key| filter.insert(key));
     assert_eq!(hash(b"apple"), 0xa91f_6b8e_13bf_bbd8);
-    assert_eq!(filter.to_bytes(), [7, 69, 88, 82, 55, 201]);
+    assert_eq!(filter.to_bytes(), [7, 65, 88, 86, 55, 200]);
 }

@@ -46,7 +46,7 @@ fn write_batches(path: &Path) -> Result<(), Error> {
                 .put(bytes, bytes)
                 .delete(number.wrapping_sub(KEYS).to_be_bytes()),
         )?;
-        if number % 3 != 0 {
+        if !number.is_multiple_of(3) {
             tree.sync()?;
             io::stderr().write_all(format!("synced {number}\n").as_bytes()).expect("the parent listens");
         }
@@ -70,8 +70,9 @@ fn killing_a_process_loses_no_synced_write() -> Result<(), Error> {
             .env(FORGETS, (round % 2 == 1).to_string())
             .stdin(Stdio::piped())
             .start();
-        let awaited =
-            (recovered + 1 + round % 7..).find(|number| number % 3 != 0).expect("most batches are synced");
+        let awaited = (recovered + 1 + round % 7..)
+            .find(|number: &u64| !number.is_multiple_of(3))
+            .expect("most batches are synced");
         assert!(child.says(&format!("synced {awaited}\n")), "{}", child.log());
         child.signal(&["KILL"]);
         let output = child.output();
