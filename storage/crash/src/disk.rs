@@ -46,10 +46,16 @@ impl Disk {
     pub(crate) fn lose_power(&mut self, rng: &mut Rng) -> Vec<String> {
         let mut lost = Vec::new();
         let bias = Bias::draw(rng);
+        // A lost rename leaves its file the old name. If another file took that name, the first one would have neither of its names.
+        let mut taken: Vec<Arc<str>> = Vec::new();
         for change in self.unsynced_names.drain(..) {
-            match (bias.pick(rng, 1) == 1, &change.from, &change.to) {
+            let is_kept = bias.pick(rng, 1) == 1 && change.to.as_ref().is_none_or(|to| !taken.contains(to));
+            match (is_kept, &change.from, &change.to) {
                 (true, ..) => change.apply(&mut self.durable_names),
-                (_, Some(from), Some(to)) => lost.push(format!("the rename of {from} to {to}")),
+                (_, Some(from), Some(to)) => {
+                    taken.push(from.clone());
+                    lost.push(format!("the rename of {from} to {to}"));
+                }
                 (_, Some(from), _) => lost.push(format!("the removal of {from}")),
                 (_, _, to) => lost.extend(to.iter().map(|to| format!("the creation of {to}"))),
             }

@@ -3,8 +3,10 @@ use std::{
     borrow::Cow,
     io,
     ops::Range,
+    panic,
     path::Path,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    thread,
 };
 
 use crate::{
@@ -14,6 +16,8 @@ use crate::{
 
 /// Each unsynced write keeps a copy of its file, so files must be small.
 const MAX_FILE_BYTES: usize = 16 << 20;
+/// The tester takes a call of the store with this many file operations for an endless loop.
+const MAX_OPERATIONS: usize = 100_000;
 
 /// A simulated [`Folder`], as one process sees it. Clones are handles to the same folder.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +45,8 @@ pub(crate) struct State {
     pub(crate) is_dead: bool,
     /// Operations neither count nor fail while the tester reads the contents.
     pub(crate) is_paused: bool,
+    /// The operations that the current call of the store may still make. There is no limit without the tester.
+    budget: Option<usize>,
 }
 
 impl SimFolder {
@@ -65,6 +71,10 @@ impl SimFolder {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(crate) fn begin_call(&self) {
+        self.state().budget = Some(MAX_OPERATIONS);
+    }
+
     /// Counts an operation and runs its effect. The effect gets random numbers if the operation is to fail with an I/O error.
     fn operation<T>(
         &self,
@@ -73,6 +83,14 @@ impl SimFolder {
         effect: impl FnOnce(&mut Disk, Option<Rng>) -> io::Result<T>,
     ) -> io::Result<T> {
         let state = &mut *self.state();
+        if let Some(budget) = &mut state.budget {
+            // A store that retries until it succeeds never returns after a crash, so its budget runs out sooner then.
+            *budget = budget.saturating_sub(if state.is_dead { 100 } else { 1 });
+            if *budget == 0 && !thread::panicking() {
+                let text = format!("a call has not ended after {MAX_OPERATIONS} file operations");
+                panic::resume_unwind(Box::new(text));
+            }
+        }
         if state.is_dead {
             return Err(io::Error::other("the process has crashed"));
         } else if state.is_paused {

@@ -49,14 +49,16 @@ impl<'a, S: Subject> Run<'a, S> {
             folder.inject(fault, at, rng.next_u64());
         }
         let (mut recovery, mut place) = (0, None);
+        let mut store: Option<S::Store> = None;
         let ended = panic::catch_unwind(AssertUnwindSafe(|| {
-            let mut store = self.subject.open(folder.clone())?;
+            folder.begin_call();
+            let store = store.insert(self.subject.open(folder.clone())?);
             recovery = folder.state().changes.len();
-            let ended = self.work(&mut store, &folder, &mut place);
-            // A crash runs no destructor, so the store's destructor must not reach the disk.
-            folder.state().is_dead = true;
-            ended
+            self.work(store, &folder, &mut place)
         }));
+        // A crash runs no destructor, so the store's destructor must not reach the disk, and its panic does not count.
+        folder.state().is_dead = true;
+        let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(store)));
         let ended = ended.unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
             Err(Error::Wrong(format!("a panic: {}", text.unwrap_or("no message"))))
@@ -123,6 +125,7 @@ impl<'a, S: Subject> Run<'a, S> {
             if self.allowed.last() != Some(&after) {
                 self.allowed.push(after.clone());
             }
+            folder.begin_call();
             match self.subject.run(store, op, &after) {
                 _ if folder.state().is_dead => return Ok(()),
                 Ok(Durability::Synced) => (self.allowed, model) = (vec![after.clone()], after),
@@ -154,6 +157,7 @@ impl<'a, S: Subject> Run<'a, S> {
         if folder.state().is_dead {
             return Err(Error::Store("the process has crashed".into()));
         }
+        folder.begin_call();
         folder.state().is_paused = true;
         let found = self.subject.read(store);
         folder.state().is_paused = false;

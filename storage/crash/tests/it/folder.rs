@@ -62,6 +62,15 @@ fn names_need_a_sync_of_the_folder_and_a_rename_is_atomic() -> io::Result<()> {
 }
 
 #[test]
+fn a_renamed_file_keeps_one_of_its_names_when_the_old_one_is_reused() -> io::Result<()> {
+    let folder = with_file()?;
+    folder.rename("a", "b")?;
+    folder.open("a")?;
+    assert_eq!(outcomes(&folder), ["a: b:1", "a:1", "b:1"]);
+    Ok(())
+}
+
+#[test]
 fn an_io_error_fails_one_operation_and_a_crash_fails_all() -> io::Result<()> {
     for (fault, later_works) in [(Fault::IoError, true), (Fault::Kill, false), (Fault::PowerFailure, false)] {
         let folder = with_file()?;

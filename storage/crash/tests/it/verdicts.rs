@@ -1,15 +1,17 @@
 //! The tester passes a correct store, and finds each kind of bug with the fault that it needs.
 use synod_storage_crash::{Durability, Error, Fault, Folder, Rng, SimFolder, Subject, Tester};
 
-/// A list of nonzero bytes in one sector of one file. Each variant but the first has one bug.
+/// A list of nonzero bytes in one sector of one file. Each variant but the first two has one bug.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum List {
     Correct,
+    RetriesWrite,
     NoSync,
     NoSyncOnOpen,
     RetriesSync,
     RewritesOnOpen,
     PanicsAtThree,
+    NeverEnds,
 }
 
 impl Subject for List {
@@ -41,7 +43,12 @@ impl Subject for List {
     fn run(&self, folder: &mut SimFolder, byte: &u8, model: &Vec<u8>) -> Result<Durability, Error> {
         assert!(*self != List::PanicsAtThree || model.len() < 3, "the list is full");
         let mut file = folder.open("list")?;
-        file.write(model.len() - 1, &[*byte])?;
+        while let Err(error) = file.write(model.len() - 1, &[*byte]) {
+            if *self != List::RetriesWrite {
+                return Err(error.into());
+            }
+        }
+        while *self == List::NeverEnds && !file.read(0..1)?.is_empty() {}
         match self {
             List::NoSync => {}
             List::RetriesSync => file.sync().or_else(|_| file.sync())?,
@@ -76,12 +83,18 @@ fn each_bug_is_found_and_shrunk() {
         (List::RetriesSync, Fault::IoError, 1, "in operation 1, an I/O error hits: sync list"),
         (List::RewritesOnOpen, Fault::PowerFailure, 1, "in recovery, the power fails before"),
         (List::PanicsAtThree, Fault::Kill, 3, "a panic: the list is full"),
+        (List::NeverEnds, Fault::Kill, 1, "a call has not ended after 100000 file operations"),
     ] {
         let failure = with(fault).check(&list, 0..20).expect_err(said);
         assert!(failure.ops.len() <= ops + 1 && failure.to_string().contains(said), "{list:?}: {failure}");
         assert_eq!(with(fault).check(&list, failure.seed..failure.seed + 1), Err(failure.clone()));
         assert!(with(fault).check_ops(&list, &failure.ops, 0..50).is_err(), "{list:?}");
     }
+}
+
+#[test]
+fn a_crash_ends_a_store_that_retries_until_it_succeeds() {
+    Tester::default().check_ops(&List::RetriesWrite, &[1, 2], 0..1).expect("the store is correct");
 }
 
 #[test]
