@@ -70,8 +70,16 @@ impl Levels {
                 return Some(Job { first_run, parts, target: Target::NewRun(level + 1) });
             };
             let inputs = || runs.iter().zip(&parts).flat_map(|(run, part)| &run.tables[part.clone()]);
-            let overlap =
+            let mut overlap =
                 below.overlap(inputs().map(Table::first_key).min()?, inputs().map(Table::last_key).max()?);
+            // A small merge takes in its small neighbours. Frequent flushes of ascending keys would otherwise leave ever more tiny
+            // tables, each with an open file.
+            let small = options.table_bytes / 2;
+            if level == 0 && inputs().map(|table| table.id.bytes).sum::<usize>() < small {
+                let is_small = |table: &Table| table.id.bytes < small;
+                overlap.start -= usize::from(below.tables[..overlap.start].last().is_some_and(is_small));
+                overlap.end += usize::from(below.tables.get(overlap.end).is_some_and(is_small));
+            }
             parts.push(overlap);
             return Some(Job { first_run, parts, target: Target::LastPart });
         }

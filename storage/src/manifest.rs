@@ -1,4 +1,6 @@
 //! The manifest lists the logs and tables that make up the tree. Replacing it is the only way in which that list changes.
+use std::collections::BTreeSet;
+
 use synod_runtime_log::frame;
 
 use crate::{
@@ -50,7 +52,7 @@ impl Manifest {
 
     fn remove_unused(&self, files: &Files) -> Result<()> {
         let tables = self.runs.iter().flat_map(|(_, tables)| tables).map(|table| table.number);
-        let used: Vec<u64> = tables.chain(self.logs.iter().map(|log| log.number)).collect();
+        let used: BTreeSet<u64> = tables.chain(self.logs.iter().map(|log| log.number)).collect();
         let is_unused = |name: &&String| files::number(name).is_some_and(|number| !used.contains(&number));
         files.names()?.iter().filter(is_unused).try_for_each(|name| files.remove(name))
     }

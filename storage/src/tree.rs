@@ -30,7 +30,7 @@ pub struct Tree {
     /// A full memtable that waits for its flush, with its log.
     sealed: Option<(Memtable, LogId)>,
     levels: Levels,
-    /// The ends of the snapshots, in ascending order. A snapshot is open as long as it shares its entry.
+    /// The ends of the snapshots, in strictly ascending order. A snapshot is open as long as it shares its entry.
     snapshots: Vec<Arc<u64>>,
     wasted_reads: Cell<u64>,
     has_failed: bool,
@@ -141,7 +141,14 @@ impl Tree {
     }
 
     pub fn snapshot(&mut self) -> Snapshot {
-        self.snapshots.retain(is_open);
+        if let Some(same) = self.snapshots.last().filter(|end| ***end == self.wal.next_sequence) {
+            return Snapshot(same.clone());
+        }
+        // Closed snapshots go only when the list is full, so that a snapshot takes constant time on average.
+        if self.snapshots.len() == self.snapshots.capacity() {
+            self.snapshots.retain(is_open);
+            self.snapshots.reserve(self.snapshots.len());
+        }
         let end = Arc::new(self.wal.next_sequence);
         self.snapshots.push(end.clone());
         Snapshot(end)
@@ -251,7 +258,7 @@ impl Tree {
     }
 
     fn end_of(&self, Snapshot(end): &Snapshot) -> Result<u64> {
-        match self.snapshots.iter().any(|own| Arc::ptr_eq(own, end)) {
+        match self.snapshots.binary_search(end).is_ok_and(|index| Arc::ptr_eq(&self.snapshots[index], end)) {
             true => Ok(**end),
             false => Err(Error::Invalid(
                 "the snapshot belongs to another tree, or to an earlier opening of this one".into(),

@@ -112,6 +112,21 @@ fn overwrites_and_reopenings_do_not_grow_the_tree() -> Outcome {
 }
 
 #[test]
+fn frequent_flushes_of_sorted_keys_leave_few_tables() -> Outcome {
+    for mask in [0, u8::MAX] {
+        let mut tree = simulated(Options::default()).1;
+        for round in 0..60_u8 {
+            tree.put([round ^ mask], "value")?;
+            tree.flush()?;
+        }
+        let runs = tree.stats().runs;
+        assert!(runs.len() <= 5 && runs.iter().all(|run| run.tables == 1), "{runs:?}");
+        assert_eq!(tree.iter().count(), 60);
+    }
+    Ok(())
+}
+
+#[test]
 fn a_folder_can_change_its_kind_of_compaction() -> Outcome {
     let (folder, _) = simulated(tiny());
     let (mut model, mut rng) = ([None; 60], Rng::new(3));
