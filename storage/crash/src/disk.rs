@@ -1,5 +1,5 @@
 //! Files and names with a cached and a durable copy, and the effect of a power failure on them.
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use synod_runtime_log::segment::SECTOR;
 
@@ -30,6 +30,8 @@ pub(crate) struct Content {
     pub(crate) bytes: Vec<u8>,
     /// The earlier versions of `bytes`. The first one is durable, and the list is empty if `bytes` is.
     earlier: Vec<Arc<[u8]>>,
+    /// The disk's contents of the sectors that a failed sync has left only in the cache. No later sync writes them.
+    unwritten: Vec<(usize, Vec<u8>)>,
 }
 
 impl Disk {
@@ -62,7 +64,9 @@ impl Disk {
         }
         self.names.clone_from(&self.durable_names);
         for (name, &file) in &self.names {
-            if !self.files[file].earlier.is_empty() && Arc::make_mut(&mut self.files[file]).tear(rng) {
+            let Content { earlier, unwritten, .. } = &*self.files[file];
+            let is_durable = earlier.is_empty() && unwritten.is_empty();
+            if !is_durable && Arc::make_mut(&mut self.files[file]).tear(rng) {
                 lost.push(format!("unsynced bytes of {name}"));
             }
         }
@@ -91,8 +95,27 @@ impl Content {
         self.earlier.clear();
     }
 
+    /// Makes the sectors of this range dirty, so that the next sync writes them.
+    pub(crate) fn dirty(&mut self, range: Range<usize>) {
+        self.unwritten.retain(|(at, _)| at + SECTOR <= range.start || *at >= range.end);
+    }
+
+    /// Loses unsynced sectors. In half of the cases reads go on showing them, as Linux's do (Rebello et al. 2020).
+    pub(crate) fn fail_sync(&mut self, rng: &mut Rng) {
+        let cached = self.bytes.clone();
+        if rng.below(2) == 0 && self.tear(rng) {
+            let mut disk = std::mem::replace(&mut self.bytes, cached);
+            disk.resize(self.bytes.len(), 0);
+            let sectors = (0..).step_by(SECTOR).zip(disk.chunks(SECTOR).zip(self.bytes.chunks(SECTOR)));
+            let lost = sectors.filter(|(_, (disk, cached))| disk != cached);
+            self.unwritten = lost.map(|(at, (disk, _))| (at, disk.to_vec())).collect();
+        } else {
+            self.tear(rng);
+        }
+    }
+
     /// Gives the length and each sector any value that it has had since the last sync. Returns whether that has lost anything.
-    pub(crate) fn tear(&mut self, rng: &mut Rng) -> bool {
+    fn tear(&mut self, rng: &mut Rng) -> bool {
         let version = |index: usize| self.earlier.get(index).map_or(&self.bytes[..], |bytes| bytes);
         let (newest, bias) = (self.earlier.len(), Bias::draw(rng));
         let mut torn = vec![0; version(bias.pick(rng, newest)).len()];
@@ -101,8 +124,11 @@ impl Content {
             let length = source.len().min(sector.len());
             sector[..length].copy_from_slice(&source[..length]);
         }
+        for (at, sector) in &self.unwritten {
+            torn.iter_mut().skip(*at).zip(sector).for_each(|(byte, on_disk)| *byte = *on_disk);
+        }
         let has_lost = torn != self.bytes;
-        *self = Content { bytes: torn, earlier: Vec::new() };
+        *self = Content { bytes: torn, ..Content::default() };
         has_lost
     }
 }

@@ -9,6 +9,8 @@ use std::{
     thread,
 };
 
+use synod_runtime_log::segment::SECTOR;
+
 use crate::{
     File, Folder, Rng,
     disk::{Content, Disk, NameChange},
@@ -193,6 +195,7 @@ impl File for Handle {
         self.change("write", at.saturating_add(new.len()), |content, failing| {
             let new = failing.map_or(new, |mut rng| &new[..rng.below(new.len() + 1)]);
             if !new.is_empty() {
+                content.dirty(at..at + new.len());
                 let bytes = content.change();
                 bytes.resize(bytes.len().max(at + new.len()), 0);
                 bytes[at..at + new.len()].copy_from_slice(new);
@@ -201,13 +204,16 @@ impl File for Handle {
     }
 
     fn cut(&mut self, at: usize) -> io::Result<()> {
-        self.change("cut", at, |content, _| content.change().resize(at, 0))
+        self.change("cut", at, |content, _| {
+            content.dirty(at.next_multiple_of(SECTOR)..usize::MAX);
+            content.change().resize(at, 0);
+        })
     }
 
     fn sync(&mut self) -> io::Result<()> {
         self.change("sync", 0, |content, failing| match failing {
             // A kernel may drop the pages that it could not write, so a second sync does not bring them back.
-            Some(mut rng) => _ = content.tear(&mut rng),
+            Some(mut rng) => content.fail_sync(&mut rng),
             None => content.sync(),
         })
     }

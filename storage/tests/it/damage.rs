@@ -76,7 +76,7 @@ fn every_changed_byte_of_a_table_or_the_manifest_or_a_synced_batch_is_noticed() 
     assert!(errors(sample.after_power_failure(0)).is_empty());
     for name in names {
         let bytes = bytes_of(&sample, &name);
-        let is_mark = |at: usize| name.ends_with(".log") && at < 1024;
+        let is_mark = |at: usize| name.ends_with(".wal") && at < 1024;
         for at in (0..bytes.len()).filter(|&at| !is_mark(at) || at % 512 < 21) {
             let copy = sample.after_power_failure(0);
             copy.open(&name)

@@ -155,7 +155,7 @@ fn after_a_failed_sync_the_tree_refuses_writes_and_still_reads() -> Outcome {
     tree.put("a", "1")?;
     folder.inject(Fault::IoError, 1, 0);
     let error = tree.sync().expect_err("the sync fails").to_string();
-    assert!(error.ends_with("000001.log: injected fault"), "{error}");
+    assert!(error.ends_with("000001.wal: injected fault"), "{error}");
     assert!(matches!(
         (tree.sync(), tree.put("b", "2"), tree.work()),
         (Err(Error::Failed), Err(Error::Failed), Err(Error::Failed))
@@ -195,7 +195,7 @@ fn a_real_folder_is_locked_and_keeps_files_of_others() -> Outcome {
     let mut tree = Tree::open(&path, Options::default())?;
     let error = Tree::open(&path, tiny()).expect_err("the folder is locked").to_string();
     assert!(error.ends_with("because its tree is already open"), "{error}");
-    let others = ["notes.txt", "7.log", "000001.log.copy"].map(|name| path.join(name));
+    let others = ["notes.txt", "7.wal", "20240101.log", "000001.wal.copy"].map(|name| path.join(name));
     others.iter().for_each(|other| fs::write(other, "mine").expect("the folder is writable"));
     // This value is larger than the buffers of the log, of a table, and of a read.
     let large: Vec<u8> = (0..300_000).map(|index| (index % 251) as u8).collect();

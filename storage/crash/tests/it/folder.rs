@@ -90,9 +90,13 @@ fn a_second_sync_does_not_make_up_for_a_failed_one() -> io::Result<()> {
         file.write(0, &[2; 512])?;
         folder.inject(Fault::IoError, 0, seed);
         assert!(file.sync().is_err() && file.sync().is_ok());
-        found.insert(shown(&folder.after_power_failure(seed)));
+        found.insert(format!("{} then {}", shown(&folder), shown(&folder.after_power_failure(seed))));
+        // Only a new write makes the sector dirty again.
+        file.write(0, &[2; 512])?;
+        file.sync()?;
+        assert_eq!(outcomes(&folder), ["a:2"]);
     }
-    assert_eq!(Vec::from_iter(found), ["a:1", "a:2"]);
+    assert_eq!(Vec::from_iter(found), ["a:1 then a:1", "a:2 then a:1", "a:2 then a:2"]);
     Ok(())
 }
 
