@@ -96,9 +96,14 @@ impl Log {
         }
         let last = name(SEGMENT, first);
         let mut file = at.open(&last).map_err(disk(at, &last))?;
-        let scanned = check_last(&*file)
-            .and_then(|()| segment::recover(&mut *file, Position::first(first), true, &mut take))
-            .map_err(damaged(at, &last))?;
+        let unpromised = check_last(&*file).and_then(|()| segment::unpromised(&*file, first));
+        let (offset, frames) = unpromised.map_err(damaged(at, &last))?;
+        // After a failed sync, Linux may keep showing bytes that it will never write. Only a new write makes the next sync take them.
+        if !frames.is_empty() {
+            file.write(offset, &frames).map_err(disk(at, &last))?;
+        }
+        let scanned = segment::recover(&mut *file, Position::first(first), true, &mut take);
+        let scanned = scanned.map_err(damaged(at, &last))?;
         identity.boots += 1;
         write_identity(at, &identity)?;
         remove_replaced(at, snapshot.unwrap_or(0))?;

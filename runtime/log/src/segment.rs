@@ -77,6 +77,21 @@ pub fn recover(
     Ok(scanned)
 }
 
+/// Returns the frames behind the promised ones, with their offset. `first` is the number of the file's first record.
+pub(crate) fn unpromised(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>), Damage> {
+    let promised = promised(file)?;
+    let bytes = file.read(FRAMES..usize::MAX);
+    let bytes = bytes.map_err(|error| Damage { offset: FRAMES, what: error.to_string() })?;
+    let (mut start, mut end, mut number) = (0, 0, first);
+    while let Some(frame) = frame::read(&bytes, end, number, true) {
+        (end, number) = (frame.end, number + 1);
+        if number <= promised {
+            start = end;
+        }
+    }
+    Ok((FRAMES + start, bytes[start..end].to_vec()))
+}
+
 /// Reads the records from a position on, and changes nothing.
 ///
 /// # Errors
