@@ -38,7 +38,8 @@ pub(super) fn prepare(process: Pid, random: &mut Random) -> Tracing<Memory> {
             libc::AT_RANDOM => _ = memory.fill(memory.u64(entry, 8)?, 16, random)?,
             libc::AT_SYSINFO_EHDR => {
                 // A process without a vDSO reads the clock by system calls, which is slower but just as exact.
-                if mapping(&maps, "[vdso]").is_none_or(|vdso| patch(&memory, vdso).is_err()) {
+                let is_patched = mapping(&maps, "[vdso]").is_some_and(|vdso| patch(&memory, vdso).is_ok());
+                if !is_patched {
                     memory.write(entry, &libc::AT_IGNORE.to_le_bytes())?;
                 }
             }
