@@ -62,9 +62,13 @@ impl Call {
         self.outcome == Outcome::Ok && self.kind() == kind
     }
 
-    /// Says whether the node served the call. A missing key and a failed comparison are answers, too.
+    /// Says whether the node served the call. In a key–value store, a missing key and a failed comparison are answers, too.
     pub fn is_served(&self) -> bool {
-        matches!(self.outcome, Outcome::Ok | Outcome::Failed(20..=22))
+        match (self.outcome, self.kind()) {
+            (Outcome::Failed(20), "read") => self.request.get("key").is_some(),
+            (Outcome::Ok, _) | (Outcome::Failed(20 | 22), "cas") => true,
+            _ => false,
+        }
     }
 
     /// Parses the reply, or returns null. Replies are kept as text, because those of sets grow with the run.

@@ -5,7 +5,7 @@ mod check;
 use std::{
     ffi::OsString,
     fs,
-    io::{IsTerminal, Write, stderr},
+    io::{IsTerminal, Write, stderr, stdout},
     path::{Path, PathBuf},
 };
 
@@ -71,7 +71,7 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
     code
 }
 
-/// Returns the command line with other options in place of those that choose the run.
+/// Returns the command line for one test, with these options in place of its own.
 fn again(program: &str, words: &[OsString], more: &[&str]) -> String {
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
     let (options, arguments) =
@@ -79,7 +79,7 @@ fn again(program: &str, words: &[OsString], more: &[&str]) -> String {
     let (mut kept, mut options) = (Vec::new(), options.iter().map(AsRef::<str>::as_ref));
     while let Some(option) = options.next() {
         let (name, has_value) = option.split_once('=').map_or((option, false), |(name, _)| (name, true));
-        if !["--seed", "--test-count", "--replay"].contains(&name) {
+        if name != "--test-count" && !(name.starts_with("--") && more.contains(&name)) {
             kept.push(option);
         } else if !has_value {
             options.next();
@@ -130,11 +130,11 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
         if args.log_stderr {
             print_logs(&test, &folder);
         }
-        if args.json {
-            println!("{json}");
-        } else {
-            print!("{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, again));
-        }
+        // A closed pipe, as after `| head`, must not change the exit code.
+        let _ = match args.json {
+            true => writeln!(stdout(), "{json}"),
+            false => write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, again)),
+        };
         match report.first.verdict {
             Verdict::Valid => {}
             Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,
@@ -164,6 +164,6 @@ fn folder(args: &TestArgs, test: &Test) -> PathBuf {
 fn print_logs(test: &Test, folder: &Path) {
     for node in &test.nodes {
         let log = fs::read(folder.join(files::LOGS).join(format!("{node}.log"))).unwrap_or_default();
-        String::from_utf8_lossy(&log).lines().for_each(|line| eprintln!("{node}: {line}"));
+        String::from_utf8_lossy(&log).lines().for_each(|line| drop(writeln!(stderr(), "{node}: {line}")));
     }
 }

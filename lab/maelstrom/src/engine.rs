@@ -131,6 +131,8 @@ struct Engine<'a> {
     /// The time of the latest request or reply.
     latest_stamp: Duration,
     load: routing::Load,
+    /// The size of the messages that are on their way, or wait for a paused node, or are replies in the history.
+    kept_bytes: u64,
     digest: Digest,
     run: Run,
 }
@@ -164,6 +166,7 @@ impl Test {
             is_over: false,
             latest_stamp: Duration::ZERO,
             load: routing::Load::default(),
+            kept_bytes: 0,
             digest: Digest::new(0),
             run: Run::default(),
         };

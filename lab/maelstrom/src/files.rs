@@ -13,7 +13,7 @@ use synod_telemetry::{
     trace_file::{Header, Writer},
 };
 
-use crate::{Judged, Outcome, Test, message::brief, trace::Names};
+use crate::{Judged, Outcome, Test, Verdict, message::brief, trace::Names};
 
 pub(crate) const SHRUNK: &str = "shrunk";
 pub(crate) const SCRATCH: &str = ".synod-scratch";
@@ -30,6 +30,8 @@ const FILES: [&str; 8] = [
     RESULTS,
 ];
 
+/// The film of a long run takes seconds to make, and few people watch one that is valid.
+const STEPS_IF_VALID: usize = 10_000;
 /// Spans take about a kilobyte a step, so they cover only the start of a long run.
 const STEPS_IN_SPANS: usize = 10_000;
 
@@ -65,7 +67,7 @@ fn cannot_write(path: &Path, error: &io::Error) -> io::Error {
 
 pub(crate) fn write(
     test: &Test,
-    Judged { plan, run, findings, .. }: &Judged,
+    Judged { plan, run, findings, verdict, .. }: &Judged,
     folder: &Path,
 ) -> io::Result<()> {
     let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, _] = FILES;
@@ -84,7 +86,8 @@ pub(crate) fn write(
             )?;
             writeln!(
                 out,
-                r#""outcome":"{outcome}","request":{},"reply":{}}}"#,
+                r#""final":{},"outcome":"{outcome}","request":{},"reply":{}}}"#,
+                call.is_final,
                 call.request,
                 reply.unwrap_or("null")
             )?;
@@ -105,9 +108,11 @@ pub(crate) fn write(
         config,
     );
     let mut writer = Writer::new(Vec::new(), &header).map_err(io::Error::other)?;
-    trace.steps.iter().try_for_each(|step| writer.step(step)).map_err(io::Error::other)?;
-    if trace.length > trace.steps.len() as u64 {
-        writer.leave_out(trace.length - trace.steps.len() as u64).map_err(io::Error::other)?;
+    let most = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { usize::MAX };
+    let steps = &trace.steps[..trace.steps.len().min(most)];
+    steps.iter().try_for_each(|step| writer.step(step)).map_err(io::Error::other)?;
+    if trace.length > steps.len() as u64 {
+        writer.leave_out(trace.length - steps.len() as u64).map_err(io::Error::other)?;
     }
     let lines = writer.finish().map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&lines))?;

@@ -177,15 +177,22 @@ impl Test {
             return Ok(());
         }
         let (began, played) = (Instant::now(), Plan { items: second.run.played, end: report.first.plan.end });
-        let mut least = played.items.len();
+        let (mut least, mut is_over) = (played.items.len(), false);
         let plan = shrink(played, &mut |plan| {
             progress(&format!("shrinking: {least} requests and faults are left"));
-            let fails = (began.elapsed() < self.shrink_for).then(|| again(plan).fails_with(&failure))?;
+            is_over = began.elapsed() >= self.shrink_for;
+            let fails = (!is_over).then(|| again(plan).fails_with(&failure))?;
             least = if fails { plan.items.len() } else { least };
             Some(fails)
         });
         if plan != report.first.plan {
-            let shrunk = self.play(&plan, start, folder.as_deref(), progress)?;
+            let mut shrunk = self.play(&plan, start, folder.as_deref(), progress)?;
+            if is_over {
+                shrunk
+                    .findings
+                    .notes
+                    .push("shrinking stopped at its time limit; raise --shrink-seconds".into());
+            }
             report.shrunk = Some(shrunk).filter(|shrunk| shrunk.fails_with(&failure));
         }
         Ok(())

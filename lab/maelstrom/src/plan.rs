@@ -1,5 +1,5 @@
 //! The requests and faults of a test, as a list that can be shrunk, saved and played again.
-use std::time::Duration;
+use std::{mem::discriminant, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -42,6 +42,15 @@ pub(crate) fn micros(time: Duration) -> u64 {
     time.as_micros() as u64
 }
 
+/// Says whether two requests have the same type, and the same fields with the same kinds of values.
+fn is_alike(request: &Value, sample: &Value) -> bool {
+    let (Some(fields), Some(wanted)) = (request.as_object(), sample.as_object()) else { return false };
+    let is_same_kind = |a: &Value, b: &Value| discriminant(a) == discriminant(b) && a.is_i64() == b.is_i64();
+    request["type"] == sample["type"]
+        && fields.len() == wanted.len()
+        && wanted.iter().all(|(name, value)| fields.get(name).is_some_and(|it| is_same_kind(it, value)))
+}
+
 impl Plan {
     /// Draws requests at the test's rate, and for each class of faults a series of faults with calm times between them.
     pub fn draw(test: &Test) -> Plan {
@@ -50,15 +59,18 @@ impl Plan {
             let (mut random, mut at) = (Random::new(test.seed, &[purpose::FAULTS, class as u64]), 0);
             // The first fault comes within the first half, so that no short test passes for lack of faults.
             let mut calm = test.nemesis_interval.min(test.time_limit / 4);
+            // A test may have room for only one fault, which then must not be over in a moment.
+            let is_short = test.time_limit <= 3 * test.nemesis_interval;
+            let mut least = if is_short { test.time_limit / 4 } else { Duration::ZERO };
             loop {
                 at += micros(random.around(calm));
                 if at >= end {
                     break;
                 }
-                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval)));
+                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval).max(least)));
                 let fault = class.draw(test.nodes.len(), &mut random);
                 items.push(Planned { at, action: Action::Fault(fault, until) });
-                (at, calm) = (until, test.nemesis_interval);
+                (at, calm, least) = (until, test.nemesis_interval, Duration::ZERO);
             }
         }
         let mut random = Random::new(test.seed, &[purpose::REQUESTS]);
@@ -84,7 +96,7 @@ impl Plan {
     /// Reads a plan file, and checks that it fits the test.
     ///
     /// # Errors
-    /// The text is no plan, or is one for another workload or a larger cluster.
+    /// The text is no plan, or is one for another workload or a larger cluster, or has a request that the workload never makes.
     pub fn read(text: &str, test: &Test) -> Result<Plan, String> {
         let text = text.trim_start_matches('\u{feff}');
         let file: Value = serde_json::from_str(text).map_err(|error| format!("this is not JSON: {error}"))?;
@@ -98,10 +110,24 @@ impl Plan {
         if plan.end > LATEST {
             return Err("the plan is longer than a day".into());
         }
+        // A checker must not pass over a request that it does not understand.
+        let (mut random, mut requests) = (Random::new(0, &[]), test.workload.requests(test));
+        let samples: Vec<Value> = (0..200).map(|_| requests(&mut random)).collect();
         for (number, Planned { at, action }) in plan.items.iter().enumerate() {
             let fits = match action {
-                Action::Request(client, body) => *client < test.clients && body["type"].is_string(),
-                Action::Fault(Fault::Delay(most) | Fault::Clock(_, most), _) if *most as u64 > LATEST => {
+                Action::Request(_, body) if !samples.iter().any(|sample| is_alike(body, sample)) => {
+                    let like = samples.iter().find(|it| it["type"] == body["type"]).unwrap_or(&samples[0]);
+                    return Err(format!("item {} is no request of this workload; one is {like}", number + 1));
+                }
+                Action::Request(client, _) => *client < test.clients,
+                Action::Fault(Fault::Delay(most) | Fault::Clock(_, most), _)
+                    if *most as u64 > LATEST / 1000 =>
+                {
+                    false
+                }
+                Action::Fault(Fault::Ring(ring), _)
+                    if (0..test.nodes.len()).any(|it| !ring.contains(&it)) =>
+                {
                     false
                 }
                 Action::Fault(fault, until) => {

@@ -142,11 +142,9 @@ impl Report {
     pub fn text(&self, test: &Test, again: &dyn Fn(&[&str]) -> String) -> String {
         let (first, mut text) = (&self.first, String::new());
         let mut line = |name: &str, value: &str| text += &format!("{name:<11} {value}\n");
-        let (nodes, clients) = (test.nodes.len(), test.clients);
-        line(
-            "test",
-            &format!("{}, {nodes} nodes, {clients} clients, seed {}", test.workload.name(), test.seed),
-        );
+        let some = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+        let (nodes, clients) = (some(test.nodes.len(), "node"), some(test.clients, "client"));
+        line("test", &format!("{}, {nodes}, {clients}, seed {}", test.workload.name(), test.seed));
         let mode = match self.mode {
             Mode::Virtual => "virtual time",
             Mode::Stepped => "stepped, in virtual time",

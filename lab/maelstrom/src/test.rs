@@ -41,6 +41,8 @@ pub struct Test {
     pub step_timeout: Duration,
     /// The real time for shrinking a failure.
     pub shrink_for: Duration,
+    /// The most bytes of messages that a run keeps: those on their way, and the replies in the history.
+    pub most_kept_bytes: u64,
     /// Whether the first run prints each message on stderr as it is sent, and as it is received.
     pub logs_network: (bool, bool),
 }
@@ -66,6 +68,7 @@ impl Test {
             is_strict: false,
             step_timeout: Duration::from_secs(10),
             shrink_for: Duration::from_secs(20),
+            most_kept_bytes: 3 << 30,
             logs_network: (false, false),
         }
     }

@@ -6,13 +6,17 @@ use std::{
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::Error as _};
-use serde_json::{Value, value::RawValue};
+use serde_json::{Value, json, value::RawValue};
 use synod_protocol::{
     Answer, Caller, Effect, Effects, Input, Never, Node, NodeId, PacketId, Place, Step, Time, What,
 };
 use synod_telemetry::Narrator;
 
-use crate::{Outcome, call::in_brief, message::Head};
+use crate::{
+    Outcome,
+    call::in_brief,
+    message::{Head, brief},
+};
 
 /// A trace keeps this many steps, and this many bytes of messages, from the start of the run.
 const MOST_STEPS: usize = 50_000;
@@ -56,6 +60,10 @@ pub(crate) struct Body(pub(crate) Arc<str>);
 
 impl Serialize for Body {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // Readers of a trace parse each body inside a step, and `serde_json` refuses deep nesting, huge numbers and half surrogates.
+        if serde_json::from_str::<Value>(&format!("[[[[[[[[[[{}]]]]]]]]]]", self.0)).is_err() {
+            return json!({"type": "unreadable", "text": brief(&self.0)}).serialize(serializer);
+        }
         RawValue::from_string(self.0.to_string()).map_err(S::Error::custom)?.serialize(serializer)
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 use synod_programs::Stopped;
 
-use crate::{Call, Outcome, Run, Test};
+use crate::{Action, Call, Fault, Outcome, Run, Test};
 
 /// The result of a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,6 +88,15 @@ impl Test {
         }
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
+        if self.workload.needs_every_reply() {
+            check_timeouts(run, &mut findings);
+        }
+        if self.clients < self.nodes.len() {
+            let (clients, nodes) = (self.clients, self.nodes.len());
+            findings.notes.push(format!(
+                "only {clients} of the {nodes} nodes had a client, and the others were not checked; raise --concurrency"
+            ));
+        }
         if run.traffic.wakes > 10_000 + 10 * (run.traffic.servers + run.traffic.clients) {
             let wakes = run.traffic.wakes;
             findings
@@ -152,6 +161,20 @@ impl Test {
             if ok == 0 {
                 findings.unknown.push(format!("no `{kind}` request succeeded"));
             }
+        }
+    }
+}
+
+fn check_timeouts(run: &Run, findings: &mut Findings) {
+    let mut stopped: Vec<usize> = Vec::new();
+    for item in &run.played {
+        if let Action::Fault(Fault::Kill(nodes) | Fault::Pause(nodes), _) = &item.action {
+            stopped.extend(nodes);
+        }
+    }
+    for (index, call) in run.calls.iter().enumerate() {
+        if call.reply.is_none() && !stopped.contains(&call.node) {
+            findings.violate("no reply", &[index], &|| "a request timed out".into());
         }
     }
 }

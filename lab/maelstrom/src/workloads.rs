@@ -43,6 +43,11 @@ pub trait Workload {
         Duration::from_secs(5)
     }
 
+    /// Says whether a timeout is a violation, unless a fault has stopped the node.
+    fn needs_every_reply(&self) -> bool {
+        false
+    }
+
     /// Says whether the nodes get 10 s without faults at the end, followed by [final reads](Workload::final_read).
     fn has_final_reads(&self) -> bool {
         false
@@ -154,12 +159,11 @@ fn integer(value: &Value) -> Option<i64> {
 
 /// Reports a node whose state the final reads did not show.
 fn check_final_reads(calls: &[Call], findings: &mut Findings) {
-    let finals: Vec<usize> = (0..calls.len()).filter(|index| calls[*index].is_final).collect();
-    for &index in &finals {
-        let Call { node, node_name, .. } = &calls[index];
+    let finals = || calls.iter().filter(|call| call.is_final);
+    for Call { node, node_name, .. } in finals().filter(|call| !call.is_ok("read")) {
         let reason =
             format!("{node_name} answered no final read, so it is unknown whether the nodes converged");
-        let is_read = finals.iter().any(|other| calls[*other].node == *node && calls[*other].is_ok("read"));
+        let is_read = finals().any(|other| other.node == *node && other.is_ok("read"));
         if !is_read && !findings.unknown.contains(&reason) {
             findings.unknown.push(reason);
         }

@@ -160,6 +160,7 @@ impl Engine<'_> {
         self.run.trace.push(self.now, Place::Client(caller.client), returned);
         match waited {
             Waiting::Call(call) => {
+                self.kept_bytes += packet.size();
                 let (stamp, call) = (self.stamp(), &mut self.run.calls[call]);
                 (call.reply, call.outcome, call.ended) = (Some(body.clone()), Outcome::of(body), stamp);
                 let client = &mut self.clients[index];

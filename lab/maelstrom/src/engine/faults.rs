@@ -4,7 +4,7 @@ use std::{mem, time::Duration};
 use synod_programs::Launch;
 use synod_protocol::{Place, What};
 
-use super::{Broken, Engine, node_id};
+use super::{Broken, Engine, node_id, routing::Packet};
 use crate::{Fault, Random, random::purpose};
 
 impl<'a> Engine<'a> {
@@ -83,7 +83,7 @@ impl<'a> Engine<'a> {
         self.host.kill(node);
         let process = &mut self.processes[node];
         (process.is_ready, process.wake) = (false, None);
-        for packet in mem::take(&mut process.held) {
+        for packet in self.take_held(node) {
             self.drop_packet(&packet, synod_protocol::Loss::Down);
         }
         self.abandon_setup(node);
@@ -94,9 +94,13 @@ impl<'a> Engine<'a> {
         self.host.pause(node, false);
         self.extend_setup(node);
         self.schedule_wake(node);
-        mem::take(&mut self.processes[node].held)
-            .into_iter()
-            .try_for_each(|packet| self.hand_over(node, packet))
+        self.take_held(node).into_iter().try_for_each(|packet| self.hand_over(node, packet))
+    }
+
+    fn take_held(&mut self, node: usize) -> Vec<Packet> {
+        let held = mem::take(&mut self.processes[node].held);
+        self.kept_bytes -= held.iter().map(Packet::size).sum::<u64>();
+        held
     }
 
     fn announce(&mut self, what: String) {

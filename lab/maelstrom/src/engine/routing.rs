@@ -1,7 +1,14 @@
 //! Carries messages between nodes, services and clients.
-use std::{hash::Hasher, time::Duration};
+use std::{
+    hash::Hasher,
+    io::{Write, stderr},
+    time::Duration,
+};
 
-use synod_programs::{Stopped, stepped::is_hello};
+use synod_programs::{
+    Stopped,
+    stepped::{is_hello, is_snapshot},
+};
 use synod_protocol::{Answer, Caller, Effect, Input, Loss, NodeId, PacketId, Place, What};
 
 use super::{Broken, Engine, Event, clients::client_id, node_id};
@@ -38,6 +45,13 @@ pub(super) struct Packet {
     pub(super) caller: Option<Caller>,
 }
 
+impl Packet {
+    /// Returns about the memory that the packet takes.
+    pub(super) fn size(&self) -> u64 {
+        self.message.body.len() as u64 + 250
+    }
+}
+
 /// What the nodes have done in the current second.
 #[derive(Default)]
 pub(super) struct Load {
@@ -54,6 +68,7 @@ impl Engine<'_> {
     }
 
     pub(super) fn arrives(&mut self, packet: Packet) -> Result<(), Broken> {
+        self.kept_bytes -= packet.size();
         let to = match packet.to {
             End::Client(client) => return self.replied(client, &packet),
             End::Server(to) => to,
@@ -77,6 +92,7 @@ impl Engine<'_> {
 
     pub(super) fn hand_over(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
         if self.processes[node].pauses > 0 {
+            self.kept_bytes += packet.size();
             self.processes[node].held.push(packet);
             return Ok(());
         }
@@ -119,7 +135,12 @@ impl Engine<'_> {
         process.last_input = line.or(process.last_input.take());
         let output = output.map_err(|why| self.broken(node, why))?;
         let process = &mut self.processes[node];
-        process.records.extend(output.records);
+        for record in output.records {
+            if is_snapshot(&record) {
+                process.records.clear();
+            }
+            process.records.push(record);
+        }
         if process.wake != output.wake {
             process.wake = output.wake;
             self.schedule_wake(node);
@@ -154,6 +175,12 @@ impl Engine<'_> {
         if load.messages > MOST_MESSAGES || load.bytes > MOST_BYTES {
             let limit = format!("{MOST_MESSAGES} messages or {} MiB", MOST_BYTES >> 20);
             return Err(bad(format!("is part of a flood (all nodes together may send {limit} a second)")));
+        }
+        if self.kept_bytes > self.test.most_kept_bytes {
+            let limit = self.test.most_kept_bytes >> 20;
+            return Err(bad(format!(
+                "is part of a flood (replies and undelivered messages may take {limit} MiB)"
+            )));
         }
         let is_hello = is_hello(line);
         self.run.said_hello |= is_hello;
@@ -235,7 +262,7 @@ impl Engine<'_> {
         let traffic = &mut self.run.traffic;
         let (End::Server(from), End::Server(to)) = (packet.from, packet.to) else {
             traffic.clients += 1;
-            return self.schedule(self.now + HOP, Event::Arrives(Box::new(packet)));
+            return self.deliver_after(Duration::ZERO, packet);
         };
         traffic.servers += 1;
         traffic.server_bytes += packet.message.body.len() as u64;
@@ -251,9 +278,14 @@ impl Engine<'_> {
                 Place::Network,
                 What::Duplicated { packet: packet.id, twin: twin.id },
             );
-            self.schedule(self.now + HOP + *delay, Event::Arrives(Box::new(twin)));
+            self.deliver_after(*delay, twin);
         }
-        self.schedule(self.now + HOP + *first, Event::Arrives(Box::new(packet)));
+        self.deliver_after(*first, packet);
+    }
+
+    fn deliver_after(&mut self, delay: Duration, packet: Packet) {
+        self.kept_bytes += packet.size();
+        self.schedule(self.now + HOP + delay, Event::Arrives(Box::new(packet)));
     }
 
     fn input(&mut self, packet: &Packet) -> (PacketId, Input<Foreign>) {
@@ -275,7 +307,12 @@ impl Engine<'_> {
 
     pub(super) fn log(&self, is_wanted: bool, what: &str, packet: &Packet) {
         if is_wanted {
-            eprintln!("{:9.4} {what} {}", self.now.as_secs_f64(), packet.message.line(packet.id.0));
+            let _ = writeln!(
+                stderr(),
+                "{:9.4} {what} {}",
+                self.now.as_secs_f64(),
+                packet.message.line(packet.id.0)
+            );
         }
     }
 }

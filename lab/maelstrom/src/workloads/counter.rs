@@ -31,8 +31,7 @@ impl Workload for Counter {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        // The counter may be `lowest + i` wherever `possible[i]` is true.
-        let (mut lowest, mut possible) = (0, vec![true]);
+        let (mut lowest, mut unsure) = (0, Vec::new());
         for call in calls.iter().filter(|call| call.kind() == "add") {
             let Some(delta) = integer(&call.request["delta"]).filter(|delta| (-1000..=1000).contains(delta))
             else {
@@ -44,13 +43,13 @@ impl Workload for Counter {
                 Outcome::Unknown => {
                     let size = delta.unsigned_abs() as usize;
                     lowest += delta.min(0);
-                    possible.resize(possible.len() + size, false);
-                    for place in (size..possible.len()).rev() {
-                        possible[place] |= possible[place - size];
-                    }
+                    unsure.resize(unsure.len().max(size + 1), 0);
+                    unsure[size] += 1;
                 }
             }
         }
+        // The counter may be `lowest + i` wherever `possible[i]` is true.
+        let possible = subset_sums(&unsure);
         let mut first_final = None;
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("read")) {
             let Some(value) = integer(&call.body()["value"]) else {
@@ -77,4 +76,22 @@ impl Workload for Counter {
         }
         check_final_reads(calls, findings);
     }
+}
+
+/// Says for each number whether it is the sum of some items, of which `counts[size]` have each size.
+fn subset_sums(counts: &[usize]) -> Vec<bool> {
+    let mut possible = vec![true];
+    for (size, &count) in counts.iter().enumerate() {
+        // Bundles of 1, 2, 4, … items and a rest make up every count, in logarithmically many passes.
+        let (mut left, mut bundle) = (count, 1);
+        while left > 0 {
+            let step = size * bundle.min(left);
+            possible.resize(possible.len() + step, false);
+            for place in (step..possible.len()).rev() {
+                possible[place] |= possible[place - step];
+            }
+            (left, bundle) = (left.saturating_sub(bundle), 2 * bundle);
+        }
+    }
+    possible
 }

@@ -15,14 +15,18 @@ impl Workload for Echo {
         Box::new(|random| json!({"type": "echo", "echo": format!("payload {}", random.below(1000))}))
     }
 
+    fn needs_every_reply(&self) -> bool {
+        true
+    }
+
     fn reply_fields(&self, _: &str) -> Option<&'static [&'static str]> {
         Some(&["echo"])
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        for (index, call) in calls.iter().enumerate() {
+        for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.reply.is_some()) {
             if !call.is_ok("echo") {
-                findings.violate("no echo", &[index], &|| "a request got no `echo_ok`".into());
+                findings.violate("no echo", &[index], &|| "a request got an error".into());
             } else if call.body()["echo"] != call.request["echo"] {
                 findings.violate("wrong echo", &[index], &|| "the reply has another payload".into());
             }

@@ -1,7 +1,7 @@
 //! `kafka`: clients append to logs, poll them from an offset, and commit what they have read.
 mod check;
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use serde_json::{Map, Value, json};
 
@@ -10,6 +10,8 @@ use crate::{Call, Findings, Test};
 
 /// One of the final polls names at most so many logs.
 const LOGS_PER_POLL: usize = 16;
+/// A node may answer from an old state, so a final poll that lacks acknowledged messages is repeated so often.
+const RETRIES: usize = 50;
 
 pub(super) struct Kafka(pub(super) Options);
 
@@ -44,13 +46,20 @@ impl Workload for Kafka {
         true
     }
 
-    /// The clients share out all logs, and read them from the start.
+    /// The clients share out all logs, and read them from the start to the highest acknowledged offset, or further.
     fn final_read(&self, client: usize, clients: usize, calls: &[Call]) -> Option<Value> {
         let mut seen = HashSet::new();
         let all =
             calls.iter().filter_map(|call| call.request["key"].as_str()).filter(|key| seen.insert(*key));
         let keys: Vec<&str> = all.skip(client).step_by(clients).collect();
-        (!keys.is_empty()).then(|| json!({"type": "drain", "keys": keys}))
+        let mut ends: HashMap<&str, Option<i64>> = keys.iter().map(|key| (*key, None)).collect();
+        for send in calls.iter().filter(|call| call.is_ok("send")) {
+            if let Some(end) = send.request["key"].as_str().and_then(|key| ends.get_mut(key)) {
+                *end = integer(&send.body()["offset"]).max(*end);
+            }
+        }
+        let ends: Map<String, Value> = ends.into_iter().map(|(key, end)| (key.into(), end.into())).collect();
+        (!keys.is_empty()).then(|| json!({"type": "drain", "keys": keys, "ends": ends}))
     }
 
     fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
@@ -74,6 +83,9 @@ struct Consumer {
     offsets: Map<String, Value>,
     /// The logs that the final polls have yet to read, and how many more polls may be spent on that.
     draining: Option<(Vec<String>, usize)>,
+    /// The highest acknowledged offset of each of these logs.
+    ends: Value,
+    retries: usize,
 }
 
 impl Consumer {
@@ -93,6 +105,7 @@ impl Consumer {
         let (left, _) = self.draining.as_mut().filter(|(left, _)| !left.is_empty())?;
         let keys = left.split_off(left.len().saturating_sub(LOGS_PER_POLL));
         self.offsets.clear();
+        self.retries = RETRIES;
         self.assign(&keys);
         Some(self.poll())
     }
@@ -116,7 +129,7 @@ impl Session for Consumer {
             Some("drain") => {
                 // The bound ends the test if a node makes up new messages for ever.
                 let most_polls = 2000 + 20 * keys.len();
-                self.draining = Some((keys, most_polls));
+                (self.draining, self.ends) = (Some((keys, most_polls)), operation["ends"].clone());
                 self.drain_next().unwrap_or_else(|| self.poll())
             }
             _ => operation.clone(),
@@ -124,7 +137,10 @@ impl Session for Consumer {
     }
 
     fn follow_up(&mut self, call: &Call) -> Option<Value> {
-        let (body, mut read) = (Some(call).filter(|call| call.is_ok("poll"))?.body(), Map::new());
+        if call.kind() != "poll" {
+            return None;
+        }
+        let (body, mut read) = (if call.is_ok("poll") { call.body() } else { Value::Null }, Map::new());
         for (key, next) in &mut self.offsets {
             let pairs = body["msgs"][key].as_array().into_iter().flatten();
             let last = pairs.filter_map(|pair| integer(&pair[0])).max();
@@ -137,7 +153,15 @@ impl Session for Consumer {
             None => (!read.is_empty()).then(|| json!({"type": "commit_offsets", "offsets": read})),
             Some((_, polls)) => {
                 *polls = polls.checked_sub(1)?;
-                if read.is_empty() { self.drain_next() } else { Some(self.poll()) }
+                if read.is_empty() {
+                    let is_behind =
+                        self.offsets.iter().any(|(key, next)| next.as_i64() <= self.ends[key].as_i64());
+                    if !is_behind || self.retries == 0 {
+                        return self.drain_next();
+                    }
+                    self.retries -= 1;
+                }
+                Some(self.poll())
             }
         }
     }

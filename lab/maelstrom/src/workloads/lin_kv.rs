@@ -59,6 +59,7 @@ impl Workload for LinKv {
                     let report = if with_failed_cas { Findings::doubt } else { Findings::violate };
                     return report(findings, "not linearizable", &shown, &|| violation.reason.clone());
                 }
+                _ if with_failed_cas => findings.notes.push("the failed `cas` calls were not checked".into()),
                 _ => return findings.unknown.push("the search for a linearization passed its limits".into()),
             }
         }

@@ -62,7 +62,9 @@ impl Workload for Set {
         let (mut elements, mut places) = (Vec::new(), HashMap::new());
         for (index, call) in calls.iter().enumerate() {
             if let Some(value) = integer(&call.request[self.element]) {
-                places.insert(value, elements.len());
+                if places.insert(value, elements.len()).is_some() {
+                    return findings.unknown.push(format!("the plan adds {value} twice"));
+                }
                 let known_by = Some(index).filter(|_| call.outcome == Outcome::Ok);
                 elements.push(Element {
                     value,
@@ -120,7 +122,13 @@ fn judge_elements(elements: &[Element], calls: &[Call], findings: &mut Findings)
                 });
             }
             Some(read) => latencies.push(calls[read].began - calls[known].ended),
-            None => latencies.push(Duration::ZERO),
+            None => match last_absent.filter(|read| calls[*read].is_final) {
+                // The value was never acknowledged, and the final reads were the first to show it.
+                Some(read) => findings.doubt("divergence", &[known, read], &|| {
+                    format!("only some of the final reads have {value}")
+                }),
+                None => latencies.push(Duration::ZERO),
+            },
         }
     }
     if latencies.is_empty() {

@@ -23,7 +23,7 @@ impl Workload for Txn {
     fn requests(&self, _: &Test) -> Requests {
         let Options { key_count, max_writes_per_key, max_txn_length, .. } = self.options;
         let mut keys = Keys::new(key_count.unwrap_or(10), max_writes_per_key);
-        let write = if self.has_lists { "append" } else { "w" };
+        let write = self.write();
         Box::new(move |random| {
             let mut operations = Vec::new();
             for _ in 0..=random.below(max_txn_length) {
@@ -45,12 +45,22 @@ impl Workload for Txn {
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let mut transactions = Vec::new();
         for (index, call) in calls.iter().enumerate() {
+            let is_known = |it: &Value| (it[0] == "r" || it[0] == self.write()) && it.get(2).is_some();
+            if !call.request["txn"].as_array().is_some_and(|asked| asked.iter().all(is_known)) {
+                return findings
+                    .unknown
+                    .push(format!("the plan has a transaction of another kind: {}", call.request));
+            }
             let Some(transaction) = self.transaction(call) else {
                 return findings
                     .malformed(index, "the operations of the request in `txn`, with each read's value");
             };
             transactions.push(transaction);
         }
+        if !self.has_lists {
+            forgive_zeros(&mut transactions, findings);
+        }
+        check_reads(&transactions, findings);
         let history = match self.has_lists {
             true => TransactionHistory::new(transactions),
             false => TransactionHistory::of_registers(transactions),
@@ -85,6 +95,10 @@ impl Workload for Txn {
 }
 
 impl Txn {
+    fn write(&self) -> &'static str {
+        if self.has_lists { "append" } else { "w" }
+    }
+
     /// Returns `None` if the reply does not repeat the request.
     fn transaction(&self, call: &Call) -> Option<Transaction> {
         let (asked, body) = (call.request["txn"].as_array()?, call.body());
@@ -114,6 +128,51 @@ impl Txn {
             Outcome::Failed(_) => transaction.aborted(call.ended.as_nanos() as u64),
             Outcome::Unknown => transaction,
         })
+    }
+}
+
+/// A map in Go returns 0 for a missing key, and Maelstrom lets that pass. Drawn plans write no 0, so it can stand for null.
+fn forgive_zeros(transactions: &mut [Transaction], findings: &mut Findings) {
+    let zero = datum(&json!(0));
+    let writes_zero =
+        |operation: &Operation| matches!(operation, Operation::Append { value, .. } if *value == zero);
+    if transactions.iter().flat_map(|transaction| &transaction.operations).any(writes_zero) {
+        return;
+    }
+    for (index, transaction) in transactions.iter_mut().enumerate() {
+        for operation in &mut transaction.operations {
+            if let Operation::Read { list: Some(found), .. } = operation
+                && found.pop_if(|value| *value == zero).is_some()
+            {
+                findings.doubt("zero for null", &[index], &|| {
+                    "a read returns 0, which nobody wrote; a missing key is null".into()
+                });
+            }
+        }
+    }
+}
+
+/// The weak models allow a node that stores nothing, and one that hides a transaction's writes from its own reads.
+fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
+    let mut has_seen_another = false;
+    for (index, Transaction { operations, .. }) in transactions.iter().enumerate() {
+        for (place, read) in operations.iter().enumerate() {
+            let Operation::Read { key, list: Some(found) } = read else { continue };
+            let own = operations[..place].iter().rev().find_map(|earlier| match earlier {
+                Operation::Append { key: written, value } if written == key => Some(value),
+                _ => None,
+            });
+            has_seen_another |=
+                found.len() > usize::from(own.is_some()) || found.last().is_some_and(|it| Some(it) != own);
+            if own.is_some() && found.is_empty() {
+                findings.doubt("own write unseen", &[index], &|| {
+                    "a transaction finds nothing in a key that it has written".into()
+                });
+            }
+        }
+    }
+    if !has_seen_another {
+        findings.unknown.push("no transaction read what another one wrote".into());
     }
 }
 

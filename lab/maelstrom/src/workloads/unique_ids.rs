@@ -1,7 +1,8 @@
 //! `unique-ids`: no id is handed out twice.
 use std::collections::HashMap;
 
-use serde_json::json;
+use serde::Deserialize;
+use serde_json::{Value, json, value::RawValue};
 
 use super::{Requests, Workload};
 use crate::{Call, Findings, Test};
@@ -24,12 +25,34 @@ impl Workload for UniqueIds {
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let mut seen = HashMap::new();
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("generate")) {
-            let id = call.body()["id"].to_string();
+            let id = id(call);
             if let Some(earlier) = seen.insert(id.clone(), index) {
                 findings.violate("duplicate id", &[earlier, index], &|| {
                     format!("the id {id} was generated twice")
                 });
             }
         }
+    }
+}
+
+#[derive(Deserialize)]
+struct Reply<'a> {
+    #[serde(borrow)]
+    id: &'a RawValue,
+}
+
+/// Returns the id as text. Parsing would round a number of more than 64 bits, so an id with one is taken as it was printed.
+fn id(call: &Call) -> String {
+    let id = call.body()["id"].take();
+    let printed = call.reply.as_deref().filter(|_| is_rounded(&id));
+    let printed = printed.and_then(|text| serde_json::from_str::<Reply<'_>>(text).ok());
+    printed.map_or_else(|| id.to_string(), |reply| reply.id.get().to_owned())
+}
+
+fn is_rounded(value: &Value) -> bool {
+    match value {
+        Value::Array(parts) => parts.iter().any(is_rounded),
+        Value::Object(parts) => parts.values().any(is_rounded),
+        _ => value.is_f64(),
     }
 }

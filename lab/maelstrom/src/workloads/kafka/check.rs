@@ -3,7 +3,7 @@
 //! The first pass learns what stands at each offset from all sends and polls. The second one holds each poll to that.
 use std::collections::{BTreeMap, HashMap};
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::{Call, Findings, Outcome, workloads::integer};
 
@@ -15,6 +15,9 @@ struct Log {
     sends: HashMap<String, (usize, Option<(usize, i64)>)>,
     /// The calls that committed an offset, with that offset.
     commits: Vec<(usize, i64)>,
+    /// The last of the final polls of this log, and whether it succeeded and found no more messages.
+    last_poll: usize,
+    is_drained: bool,
 }
 
 struct Entry {
@@ -35,7 +38,14 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     let (mut logs, mut polls) = (BTreeMap::<String, Log>::new(), Vec::new());
     for (index, call) in calls.iter().enumerate() {
         if let Some(key) = call.request["key"].as_str() {
-            logs.entry(key.into()).or_default().sends.insert(text(&call.request["msg"]), (index, None));
+            let message = text(&call.request["msg"]);
+            if logs.entry(key.into()).or_default().sends.insert(message.clone(), (index, None)).is_some() {
+                return findings.unknown.push(format!("the plan sends {message} to log {key} twice"));
+            }
+        } else if call.is_final {
+            for key in call.request["offsets"].as_object().into_iter().flat_map(Map::keys) {
+                logs.entry(key.clone()).or_default().last_poll = index;
+            }
         } else if call.kind() == "commit_offsets" {
             for (key, offset) in call.request["offsets"].as_object().into_iter().flatten() {
                 logs.entry(key.clone()).or_default().commits.push((index, integer(offset).unwrap_or(0)));
@@ -67,6 +77,13 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
             let Some(parts) = polled(&body["msgs"]) else {
                 return findings.malformed(index, "a map from keys to lists of [offset, message] in `msgs`");
             };
+            for (key, _) in
+                call.request["offsets"].as_object().into_iter().flatten().filter(|_| call.is_final)
+            {
+                let has_more = parts.iter().any(|(other, pairs)| other == key && !pairs.is_empty());
+                let log = logs.entry(key.clone()).or_default();
+                log.is_drained = log.last_poll == index && !has_more;
+            }
             for (key, pairs) in parts {
                 let log = logs.entry(key.into()).or_default();
                 pairs
@@ -83,9 +100,17 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     }
     polls.iter().for_each(|poll| check_poll(poll, &logs[&poll.key], findings));
     let entries = || logs.iter().flat_map(|(key, log)| log.entries.iter().map(move |entry| (key, entry)));
+    let mut unread = None;
     for (key, (offset, entry)) in entries().filter(|(_, (_, entry))| !entry.is_polled) {
-        let text = || format!("no poll returned offset {offset} of log {key}, not even at the end");
-        findings.doubt("unseen message", &[entry.shown_by], &text);
+        if logs[key].is_drained {
+            let text = || format!("no poll returned offset {offset} of log {key}, not even at the end");
+            findings.violate("unseen message", &[entry.shown_by], &text);
+        } else {
+            unread = unread.or(Some(key));
+        }
+    }
+    if let Some(key) = unread.filter(|_| calls.iter().any(|call| call.is_final)) {
+        findings.unknown.push(format!("the final polls failed before the end of log {key}"));
     }
     if !entries().any(|(_, (_, entry))| entry.is_polled) {
         findings.unknown.push("no poll returned a message".into());
