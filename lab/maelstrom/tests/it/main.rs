@@ -1,2 +1,11 @@
 //! The tests of `synod maelstrom`.
+mod node;
+
+mod workloads;
+mod kafka;
+mod services;
+mod faults;
+mod plans;
+#[cfg(unix)]
+mod command;
 mod check;

@@ -1,0 +1,156 @@
+//! A right log is valid, and each kind of error is found.
+use serde_json::{Value, json};
+use synod_maelstrom::{Judged, workloads::Name};
+
+use crate::node::{Node, doubted, invalid, list, run, test, unknown, valid};
+
+/// Keeps logs whose offsets have gaps. A poll returns at most three messages of a log.
+fn answer(node: &mut Node) -> Value {
+    let (body, mut found) = (node.body.clone(), json!({}));
+    let offsets = body["offsets"].as_object().into_iter().flatten();
+    match &*node.kind() {
+        "send" => {
+            let log = list(&mut node.state["logs"][body["key"].as_str().unwrap()]);
+            let offset = 10 * log.len() + 5;
+            log.push(json!([offset, body["msg"]]));
+            json!({"offset": offset})
+        }
+        "poll" => {
+            for (key, from) in offsets {
+                let later =
+                    list(&mut node.state["logs"][key]).iter().filter(|it| it[0].as_u64() >= from.as_u64());
+                found[key] = later.take(3).cloned().collect();
+            }
+            json!({"msgs": found})
+        }
+        "commit_offsets" => {
+            offsets.for_each(|(key, offset)| node.state["committed"][key] = offset.clone());
+            found
+        }
+        _ => json!({"offsets": node.state["committed"]}),
+    }
+}
+
+/// Runs a right node whose replies to requests of this type pass through `bug`.
+fn with(kind: &'static str, bug: fn(&mut Node, &mut Value)) -> Judged {
+    run(&test(Name::Kafka, 1), move |node| {
+        let mut reply = answer(node);
+        if node.kind() == kind {
+            bug(node, &mut reply);
+        }
+        node.reply(reply);
+    })
+}
+
+fn polled(reply: &mut Value) -> impl Iterator<Item = &mut Vec<Value>> {
+    reply["msgs"].as_object_mut().unwrap().values_mut().map(list)
+}
+
+fn log_of_send(node: &mut Node) -> &mut Vec<Value> {
+    list(&mut node.state["logs"][node.body["key"].as_str().unwrap()])
+}
+
+#[test]
+fn a_right_log_is_valid() {
+    let judged = with("poll", |_, _| {});
+    valid(&judged);
+    for kind in ["send", "poll", "commit_offsets", "list_committed_offsets"] {
+        assert!(judged.run.calls.iter().filter(|call| call.is_ok(kind)).count() > 10, "{kind}");
+    }
+}
+
+#[test]
+fn polls_may_be_stale_or_refused_for_a_while() {
+    valid(&with("poll", |node, reply| match node.count("polls") % 4 {
+        0 => {}
+        1 => *reply = json!({"type": "error", "code": 11}),
+        _ => reply["msgs"] = Value::Null,
+    }));
+}
+
+#[test]
+fn nodes_that_do_not_share_their_logs_put_two_messages_at_one_offset() {
+    let judged = run(&test(Name::Kafka, 2), |node| {
+        let reply = answer(node);
+        node.reply(reply);
+    });
+    invalid(&judged, "two messages at one offset");
+}
+
+#[test]
+fn errors_of_sends_are_found() {
+    let twice = with("send", |node, _| drop(answer(node)));
+    invalid(&twice, "duplicate message");
+    let refused = with("send", |node, reply| {
+        if node.count("sends") == 3 {
+            *reply = json!({"type": "error", "code": 11});
+        }
+    });
+    invalid(&refused, "aborted read");
+    let backwards =
+        with("send", |_, reply| reply["offset"] = (1000 - reply["offset"].as_i64().unwrap()).into());
+    invalid(&backwards, "send goes back");
+    invalid(&with("send", |_, reply| reply["offset"] = "1".into()), "malformed reply");
+}
+
+#[test]
+fn errors_of_polls_are_found() {
+    invalid(
+        &with("poll", |_, reply| polled(reply).for_each(|it| it.retain(|pair| pair[0] != 15))),
+        "lost write",
+    );
+    invalid(&with("poll", |_, reply| polled(reply).for_each(|pairs| pairs.reverse())), "poll goes back");
+    invalid(
+        &with("poll", |_, reply| polled(reply).flatten().for_each(|pair| pair[1] = 99.into())),
+        "invented message",
+    );
+    invalid(&with("poll", |_, reply| reply["msgs"] = json!({"0": [1, 2]})), "malformed reply");
+    let skips = with("poll", |node, reply| {
+        if node.now.as_secs() < 10 {
+            polled(reply).for_each(|pairs| pairs.retain(|pair| pair[0] != 15));
+        }
+    });
+    invalid(&skips, "skipped message");
+}
+
+#[test]
+fn a_log_that_loses_its_end_is_invalid() {
+    let judged = with("send", |node, _| {
+        if node.body["msg"] == 16 {
+            log_of_send(node).pop();
+        }
+    });
+    invalid(&judged, "unseen message");
+}
+
+#[test]
+fn logs_that_cannot_be_read_at_the_end_are_not_valid() {
+    let judged = with("poll", |node, reply| {
+        if node.now.as_secs() >= 3 {
+            *reply = json!({"type": "error", "code": 11});
+        }
+    });
+    unknown(&judged, "the final polls failed");
+}
+
+#[test]
+fn the_final_polls_end_even_if_the_log_does_not() {
+    let mut test = test(Name::Kafka, 1);
+    (test.rate, test.clients) = (2.0, 1);
+    let judged = run(&test, |node| {
+        let mut reply = answer(node);
+        if let Some((key, from)) = node.body["offsets"].as_object().and_then(|it| it.iter().next()) {
+            reply["msgs"] = json!({key: [[from, -1]]});
+        }
+        node.reply(reply);
+    });
+    invalid(&judged, "invented message");
+}
+
+#[test]
+fn an_offset_that_nobody_committed_raises_a_doubt() {
+    doubted(
+        &with("list_committed_offsets", |_, reply| reply["offsets"] = json!({"0": 9999})),
+        "offset never committed",
+    );
+}

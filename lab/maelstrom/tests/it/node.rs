@@ -1,0 +1,198 @@
+//! Runs nodes that are functions of this test program.
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    rc::Rc,
+    time::Duration,
+};
+
+use serde_json::{Value, json};
+use synod_maelstrom::{
+    Action, Fault, Judged, Mode, Plan, Planned, Report, Test, Verdict,
+    programs::{Launch, Output, Program, Stopped},
+    workloads::{Name, Options},
+};
+
+pub(crate) const MS: u64 = 1000;
+
+/// One life of a node. `init` is answered for it.
+#[derive(Default)]
+pub(crate) struct Node {
+    pub(crate) id: String,
+    pub(crate) peers: Vec<String>,
+    pub(crate) state: Value,
+    /// The records that this life began with.
+    pub(crate) records: Vec<String>,
+    pub(crate) now: Duration,
+    /// The sender and the body of the current input. A timer has the type `tick`.
+    pub(crate) src: String,
+    pub(crate) body: Value,
+    pub(crate) output: Output,
+}
+
+impl Node {
+    pub(crate) fn kind(&self) -> String {
+        self.body["type"].as_str().unwrap().into()
+    }
+
+    /// The body may be any text.
+    pub(crate) fn print(&mut self, dest: &str, body: &str) {
+        self.output.lines.push(format!(r#"{{"src":"{}","dest":"{dest}","body":{body}}}"#, self.id));
+    }
+
+    pub(crate) fn send(&mut self, dest: &str, body: &Value) {
+        self.print(dest, &body.to_string());
+    }
+
+    pub(crate) fn reply(&mut self, mut body: Value) {
+        if body["type"].is_null() {
+            body["type"] = format!("{}_ok", self.kind()).into();
+        }
+        body["in_reply_to"] = self.body["msg_id"].clone();
+        self.send(&self.src.clone(), &body);
+    }
+
+    pub(crate) fn refuse(&mut self, code: u64) {
+        self.reply(json!({"type": "error", "code": code}));
+    }
+
+    /// Sets the timer, which fires once.
+    pub(crate) fn wake_in(&mut self, millis: u64) {
+        self.output.wake = Some(self.now + Duration::from_millis(millis));
+    }
+
+    /// Adds one to a counter in the state, and returns the result.
+    pub(crate) fn count(&mut self, name: &str) -> u64 {
+        let count = self.state[name].as_u64().unwrap_or(0) + 1;
+        self.state[name] = count.into();
+        count
+    }
+}
+
+/// Returns a part of the state as a list, which is empty at first.
+pub(crate) fn list(value: &mut Value) -> &mut Vec<Value> {
+    if value.is_null() {
+        *value = json!([]);
+    }
+    value.as_array_mut().unwrap()
+}
+
+type Handler = Rc<dyn Fn(&mut Node)>;
+
+struct Running(Node, Handler);
+
+impl Program for Running {
+    fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
+        let Running(node, handler) = self;
+        let mut input: Value = match line {
+            Some(line) => {
+                serde_json::from_str(line).unwrap_or_else(|_| json!({"body": {"type": "unreadable"}}))
+            }
+            None => {
+                assert!(
+                    node.output.wake.take().is_some_and(|wake| wake <= now),
+                    "a timer fires only when due"
+                );
+                json!({"body": {"type": "tick"}})
+            }
+        };
+        assert!(node.now <= now, "a node's clock never goes back");
+        (node.now, node.src, node.body) =
+            (now, input["src"].as_str().unwrap_or("").into(), input["body"].take());
+        if node.kind() == "init" {
+            node.id = node.body["node_id"].as_str().unwrap().into();
+            node.peers = serde_json::from_value(node.body["node_ids"].clone()).unwrap();
+            node.peers.retain(|peer| *peer != node.id);
+            node.reply(json!({}));
+        } else {
+            assert!(!node.id.is_empty(), "`init` comes first");
+            handler(node);
+        }
+        let next = Output { wake: node.output.wake, ..Output::default() };
+        Ok(std::mem::replace(&mut node.output, next))
+    }
+}
+
+fn starter(handler: Handler) -> impl Fn(&Launch) -> Result<Box<dyn Program>, Stopped> {
+    move |launch| {
+        let node = Node { records: launch.records.clone(), ..Node::default() };
+        Ok(Box::new(Running(node, handler.clone())))
+    }
+}
+
+/// Returns a test of about 200 requests in 4 s.
+pub(crate) fn test(workload: Name, nodes: usize) -> Test {
+    test_with(workload, Options::default(), nodes)
+}
+
+pub(crate) fn test_with(workload: Name, options: Options, nodes: usize) -> Test {
+    let mut test = Test::new(vec!["node".into()], workload.with(options), nodes);
+    (test.time_limit, test.rate, test.clients) = (Duration::from_secs(4), 50.0, 2 * nodes);
+    (test.nemesis_interval, test.shrink_for) = (Duration::from_secs(1), Duration::from_secs(3600));
+    test
+}
+
+pub(crate) fn run(test: &Test, handler: impl Fn(&mut Node) + 'static) -> Judged {
+    play(test, &Plan::draw(test), handler)
+}
+
+pub(crate) fn play(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> Judged {
+    test.play(plan, Some(&starter(Rc::new(handler))), None, &|_| {}).unwrap()
+}
+
+/// Plays the plan, and repeats and shrinks a failure.
+pub(crate) fn investigate(
+    test: &Test,
+    plan: &Plan,
+    folder: Option<&Path>,
+    handler: impl Fn(&mut Node) + 'static,
+) -> Report {
+    let start = starter(Rc::new(handler));
+    let first = test.play(plan, Some(&start), folder, &|_| {}).unwrap();
+    let (why, took, folder) = (String::new(), Duration::ZERO, folder.map(Path::to_owned));
+    let mut report = Report { mode: Mode::Stepped, why, first, took, repeated: None, shrunk: None, folder };
+    test.follow_up(&mut report, Some(&start), &|_| {}).unwrap();
+    report
+}
+
+pub(crate) fn request(millis: u64, client: usize, body: Value) -> Planned {
+    Planned { at: millis * MS, action: Action::Request(client, body) }
+}
+
+pub(crate) fn fault(from_millis: u64, until_millis: u64, fault: Fault) -> Planned {
+    Planned { at: from_millis * MS, action: Action::Fault(fault, until_millis * MS) }
+}
+
+/// Returns an empty folder of this name.
+pub(crate) fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("maelstrom").join(name);
+    let _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).unwrap();
+    folder
+}
+
+/// Requires a valid run without a warning.
+#[track_caller]
+pub(crate) fn valid(judged: &Judged) {
+    let is_clean = judged.verdict == Verdict::Valid && judged.findings.doubts.is_empty();
+    assert!(is_clean, "{:?} {:?}", judged.findings, judged.run.broken);
+}
+
+#[track_caller]
+pub(crate) fn invalid(judged: &Judged, kind: &str) {
+    let is_found = judged.findings.violations.iter().any(|finding| finding.kind == kind);
+    assert!(judged.verdict == Verdict::Invalid && is_found, "{:?}", judged.findings);
+}
+
+/// Requires a valid run with this warning.
+#[track_caller]
+pub(crate) fn doubted(judged: &Judged, kind: &str) {
+    let is_found = judged.findings.doubts.iter().any(|finding| finding.kind == kind);
+    assert!(judged.verdict == Verdict::Valid && is_found, "{:?}", judged.findings);
+}
+
+#[track_caller]
+pub(crate) fn unknown(judged: &Judged, words: &str) {
+    let is_found = judged.findings.unknown.iter().any(|reason| reason.contains(words));
+    assert!(judged.verdict == Verdict::Unknown && is_found, "{:?}", judged.findings);
+}

@@ -1,0 +1,119 @@
+//! Shrinking, the files of a run, and plans that somebody has edited.
+use std::{cell::Cell, fs, time::Duration};
+
+use serde_json::{Value, json};
+use synod_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Name};
+
+use crate::{
+    node::{MS, folder, invalid, investigate, play, request, test, unknown},
+    workloads::{echo, forward, ids},
+};
+
+#[test]
+fn a_counter_in_memory_fails_under_kill_and_shrinks_to_three_items() {
+    let (mut test, folder) = (test(Name::UniqueIds, 3), folder("shrink"));
+    test.nemeses = vec![Nemesis::Kill];
+    (test.time_limit, test.rate) = (Duration::from_secs(20), 10.0);
+    let report = investigate(&test, &Plan::draw(&test), Some(&folder), ids);
+    invalid(&report.first, "duplicate id");
+    assert_eq!(report.repeated, Some(Repeated::Exactly));
+    let shrunk = report.shrunk.as_ref().unwrap();
+    let actions: Vec<&Action> = shrunk.plan.items.iter().map(|item| &item.action).collect();
+    assert!(
+        matches!(actions[..], [Action::Request(..), Action::Fault(Fault::Kill(_), _), Action::Request(..)]),
+        "{actions:?}"
+    );
+    assert_eq!(report.json(&test)["shrunk"]["violations"][0]["calls"], json!([0, 1]));
+
+    let read = |name: &str| fs::read_to_string(folder.join("shrunk").join(name)).unwrap();
+    let replayed = play(&test, &Plan::read(&read("plan.json"), &test).unwrap(), ids);
+    assert_eq!(replayed.run.digest, shrunk.run.digest);
+    let history: Vec<Value> = read("history.jsonl").lines().map(|line| line.parse().unwrap()).collect();
+    assert_eq!(
+        (history.len(), &history[1]["outcome"], &history[1]["final"]),
+        (2, &json!("ok"), &json!(false))
+    );
+    assert_eq!(history[0]["reply"]["id"], history[1]["reply"]["id"]);
+    assert!(read("film.html").contains("<html") && read("spans.otlp.json").contains("generate"));
+}
+
+#[test]
+fn shrinking_says_when_its_time_is_over() {
+    let mut test = test(Name::Echo, 1);
+    test.shrink_for = Duration::from_nanos(1);
+    // The client is busy at the second request, so the plan that was played is already shorter.
+    let items = [0, 1].map(|at| request(at, 0, json!({"type": "echo", "echo": "a"}))).into();
+    test.clients = 1;
+    let report = investigate(&test, &Plan { items, end: 5 * MS }, None, |_| {});
+    assert!(report.text(&test, &|_| String::new()).contains("shrinking stopped at its time limit"));
+}
+
+#[test]
+fn a_test_of_the_challenges_has_a_partition_of_five_seconds() {
+    let mut test = test(Name::Broadcast, 5);
+    (test.nemeses, test.rate) = (vec![Nemesis::Partition], 0.0);
+    (test.time_limit, test.nemesis_interval) = (Duration::from_secs(20), Duration::from_secs(10));
+    for seed in 0..100 {
+        test.seed = seed;
+        let first = &Plan::draw(&test).items[0];
+        assert!(
+            matches!(first.action, Action::Fault(_, until) if until >= first.at + 5000 * MS),
+            "{first:?}"
+        );
+    }
+}
+
+#[test]
+fn a_failure_that_does_not_repeat_is_not_shrunk() {
+    let (test, steps) = (test(Name::Echo, 1), Cell::new(0));
+    let report = investigate(&test, &Plan::draw(&test), None, move |node| {
+        if steps.replace(steps.get() + 1) == 7 { node.refuse(11) } else { echo(node) }
+    });
+    assert!(report.repeated == Some(Repeated::No) && report.shrunk.is_none());
+}
+
+#[test]
+fn a_plan_that_does_not_fit_the_test_is_refused() {
+    let read = |at: u64, action: Value| {
+        let item = json!({"at": at, "action": action});
+        let file = json!({"schema": "synod.plan/1", "workload": "broadcast", "end": 100, "items": [item]});
+        Plan::read(&file.to_string(), &test(Name::Broadcast, 3))
+    };
+    read(0, json!({"request": [5, {"type": "broadcast", "message": -7}]})).unwrap();
+    read(100, json!({"fault": [{"ring": [2, 0, 1]}, 200]})).unwrap();
+    for body in [
+        json!({"type": "add", "message": 1}),
+        json!({"type": "broadcast"}),
+        json!({"type": "broadcast", "message": "a"}),
+        json!(1),
+    ] {
+        assert!(
+            read(0, json!({"request": [0, body]}))
+                .unwrap_err()
+                .contains("item 1 is no request of this workload")
+        );
+    }
+    for (at, action) in [
+        (0, json!({"request": [6, {"type": "read"}]})),
+        (101, json!({"request": [0, {"type": "read"}]})),
+        (0, json!({"fault": [{"kill": [3]}, 1]})),
+        (5, json!({"fault": [{"kill": [0]}, 1]})),
+        (0, json!({"fault": [{"ring": []}, 1]})),
+        (0, json!({"fault": [{"clock": [0, 86_400_001]}, 1]})),
+    ] {
+        assert!(read(at, action).unwrap_err().contains("item 1 does not fit"));
+    }
+}
+
+#[test]
+fn a_plan_that_the_checker_cannot_judge_is_not_held_against_the_node() {
+    let twice =
+        |body: Value| Plan { items: vec![request(0, 0, body.clone()), request(5, 0, body)], end: 10 * MS };
+    let plan = twice(json!({"type": "broadcast", "message": 1}));
+    unknown(&play(&test(Name::Broadcast, 1), &plan, forward), "the plan adds 1 twice");
+    let plan = twice(json!({"type": "send", "key": "a", "msg": 1}));
+    unknown(&play(&test(Name::Kafka, 1), &plan, |node| node.refuse(13)), "the plan sends 1 to log a twice");
+    let plan = twice(json!({"type": "txn", "txn": [["append", 1, 1]]}));
+    let mirror = |node: &mut crate::node::Node| node.reply(json!({"txn": node.body["txn"]}));
+    unknown(&play(&test(Name::TxnRwRegister, 1), &plan, mirror), "a transaction of another kind");
+}
