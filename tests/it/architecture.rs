@@ -120,22 +120,27 @@ const RULES: &[Rule] = &[
     rule("film", &["protocol", "telemetry"], ANY, "it draws a trace file, and knows no algorithm"),
     rule("mapreduce-files", &["protocol", "mapreduce"], ANY, "it is a harness for this one algorithm"),
     rule(
-        "programs",
+        "lab-programs",
         &[],
         &["nix", "seccompiler", "serde_json"],
         "it runs any program, and knows no workload",
     ),
     rule(
-        "maelstrom",
-        &["protocol", "programs", "linearizability", "model-check", "telemetry", "film"],
+        "lab-maelstrom",
+        &["protocol", "lab-programs", "linearizability", "model-check", "telemetry", "film"],
         ANY,
         "its nodes are other programs, so it builds without any algorithm",
     ),
-    rule("nets", &[], &["roxmltree", "serde_json"], "it reads a trace as plain JSON, and knows no algorithm"),
-    rule("pi", &[], &[], "the calculus needs no other crate"),
+    rule(
+        "concurrency-nets",
+        &[],
+        &["roxmltree", "serde_json"],
+        "it reads a trace as plain JSON, and knows no algorithm",
+    ),
+    rule("concurrency-pi", &[], &[], "the calculus needs no other crate"),
     rule("teaching-pointer", &[], &[], "a course lab's given code depends on it, and must build quickly"),
     rule("teaching", &[], ANY, "it reads source text and starts Cargo, and so builds in seconds"),
-    rule("teaching-open-judge", &["maelstrom"], ANY, "it sees a submission only as a program"),
+    rule("teaching-open-judge", &["lab-maelstrom"], ANY, "it sees a submission only as a program"),
     rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),
     // The lab, and what builds on it.
     rule(

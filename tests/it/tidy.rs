@@ -25,9 +25,6 @@ fn every_crate_is_the_package_of_its_folder() {
 
 fn is_the_package_of_its_folder(file: &File) -> Option<String> {
     let folder = folder_of_manifest(file)?;
-    // These two share only a folder with the supervisor, so their names leave it out.
-    let folder =
-        folder.strip_prefix("concurrency/").filter(|it| ["nets", "pi"].contains(it)).unwrap_or(folder);
     // The crate that users name has the short name.
     let package =
         if folder == "synod" { folder.to_owned() } else { format!("synod-{}", folder.replace('/', "-")) };

@@ -1,6 +1,6 @@
 //! Analyses Kanban with five tokens, checks the figures of the Model Checking Contest, and prints the CPU time.
 use cpu_time::ProcessTime;
-use synod_nets::{Bound, Net, analyse, models};
+use synod_concurrency_nets::{Bound, Net, analyse, models};
 
 fn main() {
     let pnml = models::kanban(5).to_pnml();

@@ -72,7 +72,7 @@ pub(crate) enum Verb {
     MapReduce(MapReduceArgs),
     /// Test nodes in any language by Maelstrom's protocol, in virtual time
     #[cfg(feature = "algorithms")]
-    Maelstrom(synod_maelstrom::command::MaelstromArgs),
+    Maelstrom(synod_lab_maelstrom::command::MaelstromArgs),
     /// Analyse a Petri net: deadlocks, reachability, bounds, liveness and invariants
     #[cfg(feature = "formal")]
     Net(crate::verbs::formal::net::NetArgs),

@@ -46,7 +46,7 @@ use failure::Failure;
 pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
     // `synod maelstrom` starts each traced node through this program.
     #[cfg(feature = "algorithms")]
-    synod_maelstrom::programs::traced::launch_if_asked();
+    synod_lab_maelstrom::programs::traced::launch_if_asked();
     // `synod mapreduce` has workers that are processes of this program.
     #[cfg(feature = "algorithms")]
     synod_mapreduce_files::work_if_asked(synod_mapreduce_files::JOBS);
@@ -75,7 +75,7 @@ fn exit_code() -> ExitCode {
     #[cfg(feature = "algorithms")]
     if env::args_os().nth(1).is_some_and(|word| word == "maelstrom") {
         let words = env::args_os().skip(2).collect();
-        return synod_maelstrom::command::main(&format!("{} maelstrom", program()), words).into();
+        return synod_lab_maelstrom::command::main(&format!("{} maelstrom", program()), words).into();
     }
     carry_out().into()
 }

@@ -10,9 +10,9 @@ mod story;
 
 use std::{collections::HashMap, path::Path};
 
+use synod_lab_programs::{Launch, Stopped, stepped::Session};
 pub use synod_model_check::{Budget, Counts};
 use synod_model_check::{Cluster, Engine, Limits, Promise, Scope};
-use synod_programs::{Launch, Stopped, stepped::Session};
 
 pub use self::steps::Exchange;
 use self::{

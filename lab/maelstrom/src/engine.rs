@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use synod_programs::Stopped;
+use synod_lab_programs::Stopped;
 use synod_protocol::{Digest, NodeId};
 
 use self::{clients::Client, routing::Packet};

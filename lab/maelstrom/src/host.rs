@@ -5,7 +5,7 @@ use std::{
 };
 
 use clap::ValueEnum;
-use synod_programs::{
+use synod_lab_programs::{
     Launch, Output, Program, Stopped,
     real::{Printed, Process},
     stepped, traced,
@@ -36,13 +36,16 @@ impl Mode {
     }
 }
 
+/// A line that a node printed by itself, or the reason why the node ended.
+type Line = (usize, Result<String, Stopped>);
+
 pub(crate) trait Host {
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped>;
     fn kill(&mut self, node: usize);
     fn pause(&mut self, node: usize, is_paused: bool);
     fn step(&mut self, node: usize, clock: Duration, line: Option<&str>) -> Result<Output, Stopped>;
     /// Waits until this time. Returns earlier, with the time and the node, if a program prints a line or ends by itself.
-    fn wait(&mut self, until: Duration) -> (Duration, Option<(usize, Result<String, Stopped>)>);
+    fn wait(&mut self, until: Duration) -> (Duration, Option<Line>);
 }
 
 pub(crate) fn host<'a>(nodes: usize, start: Option<Start<'a>>) -> Box<dyn Host + 'a> {
@@ -76,7 +79,7 @@ impl Host for Virtual<'_> {
         self.programs[node].as_mut().map_or_else(|| Ok(Output::default()), |it| it.step(clock, line))
     }
 
-    fn wait(&mut self, until: Duration) -> (Duration, Option<(usize, Result<String, Stopped>)>) {
+    fn wait(&mut self, until: Duration) -> (Duration, Option<Line>) {
         (until, None)
     }
 }
@@ -114,7 +117,7 @@ impl Host for Real {
         Ok(Output::default())
     }
 
-    fn wait(&mut self, until: Duration) -> (Duration, Option<(usize, Result<String, Stopped>)>) {
+    fn wait(&mut self, until: Duration) -> (Duration, Option<Line>) {
         // Events that are due come before output, so that a flood cannot keep the test from ending.
         while let Some(left) = until.checked_sub(self.began.elapsed()) {
             let Ok((node, life, printed)) = self.printed.recv_timeout(left) else { continue };

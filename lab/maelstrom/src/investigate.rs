@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use synod_programs::{Stopped, traced};
+use synod_lab_programs::{Stopped, traced};
 
 use crate::{Fault, Findings, Mode, Plan, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink};
 

@@ -40,7 +40,7 @@ pub use network::Latency;
 pub use plan::{Action, Plan, Planned};
 pub use random::Random;
 pub use services::Services;
-pub use synod_programs as programs;
+pub use synod_lab_programs as programs;
 pub use test::Test;
 pub use topology::Topology;
 pub use verdict::{Finding, Findings, Verdict};

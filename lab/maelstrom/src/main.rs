@@ -2,6 +2,6 @@
 use std::{env, process::ExitCode};
 
 fn main() -> ExitCode {
-    synod_programs::traced::launch_if_asked();
-    synod_maelstrom::command::main("cargo maelstrom", env::args_os().skip(1).collect()).into()
+    synod_lab_programs::traced::launch_if_asked();
+    synod_lab_maelstrom::command::main("cargo maelstrom", env::args_os().skip(1).collect()).into()
 }

@@ -2,7 +2,7 @@
 use std::{fmt::Write, io::ErrorKind, path::Path, time::Duration};
 
 use serde_json::{Map, Value, json};
-use synod_programs::Stopped;
+use synod_lab_programs::Stopped;
 
 use crate::{
     Broken, Finding, Judged, Mode, Repeated, Report, Test, Verdict, files,

@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use serde_json::{Map, Value};
-use synod_programs::Stopped;
+use synod_lab_programs::Stopped;
 
 use crate::{Action, Call, Fault, Outcome, Run, Test};
 

@@ -29,11 +29,7 @@ fn every_named_test_is_in_its_package() {
         let parts = file.iter().filter_map(|part| part.to_str()).collect::<Vec<_>>();
         let depth = parts.iter().skip(1).position(|part| ["src", "tests"].contains(part));
         if let Some(depth) = depth.filter(|_| file.extension().is_some_and(|ending| ending == "rs")) {
-            let folder = match parts[..=depth] {
-                ["concurrency", name @ ("nets" | "pi")] => name.to_owned(),
-                _ => parts[..=depth].join("-"),
-            };
-            let source = sources.entry(format!("synod-{folder}")).or_default();
+            let source = sources.entry(format!("synod-{}", parts[..=depth].join("-"))).or_default();
             source.push_str(&fs::read_to_string(root().join(&file)).unwrap());
         }
     }

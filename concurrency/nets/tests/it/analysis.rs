@@ -1,5 +1,7 @@
 //! Nets with known answers.
-use synod_nets::{Bound, Condition, End, Net, NoInvariants, Reachability, analyse, models, place_invariants};
+use synod_concurrency_nets::{
+    Bound, Condition, End, Net, NoInvariants, Reachability, analyse, models, place_invariants,
+};
 
 use crate::{analysed, fired};
 

@@ -4,7 +4,7 @@ mod random;
 mod pnml;
 mod replay;
 
-use synod_nets::{Analysis, Condition, Net, analyse};
+use synod_concurrency_nets::{Analysis, Condition, Net, analyse};
 
 /// The analysis of a net with these conditions, without a limit.
 fn analysed(net: &Net, conditions: &[&str]) -> Analysis {

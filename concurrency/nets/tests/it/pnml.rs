@@ -1,5 +1,5 @@
 //! Reading, writing and drawing.
-use synod_nets::{Arc, Net, models};
+use synod_concurrency_nets::{Arc, Net, models};
 
 /// A document whose page has this content, from line 3 on.
 fn document(kind: &str, page: &str) -> String {

@@ -1,7 +1,9 @@
 //! Random small nets, against the definitions.
 use std::collections::BTreeMap;
 
-use synod_nets::{Bound, End, Net, Reachability, analyse, models, place_invariants, transition_invariants};
+use synod_concurrency_nets::{
+    Bound, End, Net, Reachability, analyse, models, place_invariants, transition_invariants,
+};
 
 use crate::{analysed, fired};
 

@@ -1,6 +1,6 @@
 //! Short runs of one transaction, which node 1 coordinates and in which nodes 2 and 3 take part.
 use serde_json::{Value, json};
-use synod_nets::{ReadError, Replay, replay};
+use synod_concurrency_nets::{ReadError, Replay, replay};
 
 /// A step in which a node notes an event and writes a record.
 fn noted(node: u64, name: &str, mut fields: Value) -> Value {

@@ -1,5 +1,5 @@
 //! Pairs from the textbooks (Milner 1999; Sangiorgi and Walker 2001).
-use synod_pi::{Equivalence, Side};
+use synod_concurrency_pi::{Equivalence, Side};
 
 use crate::{bisimilar, compared};
 

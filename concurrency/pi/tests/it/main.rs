@@ -3,7 +3,7 @@ mod laws;
 mod random;
 mod processes;
 
-use synod_pi::{Comparison, Equivalence, Program, compare};
+use synod_concurrency_pi::{Comparison, Equivalence, Program, compare};
 
 fn compared(agents: &str, left: &str, right: &str, equivalence: Equivalence) -> Comparison {
     let mut program = Program::parse(agents).unwrap();

@@ -1,5 +1,5 @@
 //! Stepping, deadlocks, limits and syntax.
-use synod_pi::{Equivalence, Exploration, Program, Stop, compare, explore, step};
+use synod_concurrency_pi::{Equivalence, Exploration, Program, Stop, compare, explore, step};
 
 use crate::bisimilar;
 

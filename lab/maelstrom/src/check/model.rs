@@ -5,8 +5,8 @@ use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use synod_lab_programs::stepped::live_records;
 use synod_model_check::{Call, Moment, Seen, Watch};
-use synod_programs::stepped::live_records;
 use synod_protocol::{Caller, ClientId, Durable, Effects, Message, Never, Node, NodeId, Violation};
 
 use super::{

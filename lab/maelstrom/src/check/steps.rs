@@ -4,14 +4,14 @@
 use std::{collections::HashMap, rc::Rc};
 
 use serde_json::{Value, json};
-use synod_programs::{Stopped, stepped::Step};
+use synod_lab_programs::{Stopped, stepped::Step};
 
 use crate::{Services, Verdict, call::in_brief, message::Message};
 
 /// The number of a text. Equal JSON values have equal numbers.
 pub(super) type Id = u32;
 
-/// A running program, called like [`Session::exchange`](synod_programs::stepped::Session::exchange).
+/// A running program, called like [`Session::exchange`](synod_lab_programs::stepped::Session::exchange).
 pub type Exchange = Box<dyn FnMut(&str, &str) -> Result<Step, Stopped>>;
 
 /// The second process repeats at most this many steps.

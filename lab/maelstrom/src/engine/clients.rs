@@ -2,7 +2,7 @@
 use std::{borrow::Cow, time::Duration};
 
 use serde_json::{Value, json};
-use synod_programs::Stopped;
+use synod_lab_programs::Stopped;
 use synod_protocol::{Answer, Caller, ClientId, Loss, Place, What};
 
 use super::{

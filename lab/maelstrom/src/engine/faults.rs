@@ -1,7 +1,7 @@
 //! Starts nodes, and begins and ends faults.
 use std::{mem, time::Duration};
 
-use synod_programs::Launch;
+use synod_lab_programs::Launch;
 use synod_protocol::{Place, What};
 
 use super::{Broken, Engine, node_id, routing::Packet};

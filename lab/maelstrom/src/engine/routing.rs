@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use synod_programs::{
+use synod_lab_programs::{
     Stopped,
     stepped::{is_hello, is_snapshot},
 };

@@ -2,7 +2,7 @@
 use std::cell::Cell;
 
 use serde_json::{Value, json};
-use synod_maelstrom::{
+use synod_lab_maelstrom::{
     Test, Verdict,
     check::{Bounds, Checked, Exchange},
     programs::{

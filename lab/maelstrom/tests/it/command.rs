@@ -41,7 +41,7 @@ impl Ran {
 }
 
 fn synod(folder: PathBuf, words: &str) -> Ran {
-    let mut program = Program::new(env!("CARGO_BIN_EXE_synod-maelstrom"));
+    let mut program = Program::new(env!("CARGO_BIN_EXE_synod-lab-maelstrom"));
     let output = program.current_dir(&folder).args(words.split_whitespace()).output();
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     Ran { code: output.status.code().unwrap(), text, folder }
@@ -227,7 +227,7 @@ fn a_closed_stdout_keeps_the_exit_code() {
     fs::write(folder.join("node.sh"), format!("{PRELUDE}{INIT}{COUNTS}\n")).unwrap();
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    let mut program = Program::new(env!("CARGO_BIN_EXE_synod-maelstrom"));
+    let mut program = Program::new(env!("CARGO_BIN_EXE_synod-lab-maelstrom"));
     program
         .current_dir(folder)
         .args(format!("{TEST} --bin sh -- node.sh").split(' '))

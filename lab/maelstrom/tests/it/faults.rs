@@ -2,7 +2,7 @@
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use serde_json::json;
-use synod_maelstrom::{Fault, Judged, Nemesis, Outcome, Plan, Planned, Test, Verdict, workloads::Name};
+use synod_lab_maelstrom::{Fault, Judged, Nemesis, Outcome, Plan, Planned, Test, Verdict, workloads::Name};
 
 use crate::{
     node::{MS, Node, fault, folder, investigate, play, request, run, test, valid},
@@ -167,7 +167,7 @@ fn a_run_keeps_a_bounded_amount_of_messages() {
     valid(&run(&test, chatty));
     let mut plan = Plan::draw(&test);
     plan.items.push(fault(0, 4000, Fault::Pause(vec![1])));
-    plan.items.retain(|item| !matches!(item.action, synod_maelstrom::Action::Request(1 | 3, _)));
+    plan.items.retain(|item| !matches!(item.action, synod_lab_maelstrom::Action::Request(1 | 3, _)));
     assert!(is_flood(&test, play(&test, &plan, chatty)), "messages wait for a paused node");
     let wordy = |node: &mut Node| node.reply(json!({"echo": "x".repeat(20_000)}));
     assert!(is_flood(&test, run(&test, wordy)), "the history keeps replies");

@@ -1,6 +1,6 @@
 //! A right log is valid, and each kind of error is found.
 use serde_json::{Value, json};
-use synod_maelstrom::{Judged, workloads::Name};
+use synod_lab_maelstrom::{Judged, workloads::Name};
 
 use crate::node::{Node, doubted, invalid, list, run, test, unknown, valid};
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
-use synod_maelstrom::{
+use synod_lab_maelstrom::{
     Action, Fault, Judged, Mode, Plan, Planned, Report, Test, Verdict,
     programs::{Launch, Output, Program, Stopped},
     workloads::{Name, Options},

@@ -2,7 +2,7 @@
 use std::{cell::Cell, fs, time::Duration};
 
 use serde_json::{Value, json};
-use synod_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Name};
+use synod_lab_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Name};
 
 use crate::{
     node::{MS, folder, invalid, investigate, play, request, test, unknown},

@@ -1,6 +1,6 @@
 //! The stores and the timestamp oracle.
 use serde_json::{Value, json};
-use synod_maelstrom::Services;
+use synod_lab_maelstrom::Services;
 
 const LIN: usize = 0;
 const SEQ: usize = 1;

@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use synod_maelstrom::{
+use synod_lab_maelstrom::{
     Nemesis, Plan, Test, Topology,
     workloads::{Name, Options},
 };

@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use synod_programs::{Launch, Output, Program, Stopped, stepped};
+use synod_lab_programs::{Launch, Output, Program, Stopped, stepped};
 
 const HELLO: &str = r#"tell() { echo "{\"dest\":\"synod\",\"body\":{$1}}"; }; tell '"type":"hello"'"#;
 const INIT: &str = r#"{"src":"c0","dest":"n1","body":{"type":"init"}}"#;

@@ -2,7 +2,7 @@
 use std::{env, fs, io::ErrorKind, thread, time::Duration};
 
 use nix::{sched::sched_getaffinity, unistd::Pid};
-use synod_programs::{Launch, Stopped, traced};
+use synod_lab_programs::{Launch, Stopped, traced};
 use synod_tests_child::Program;
 
 use crate::{

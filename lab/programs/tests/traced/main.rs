@@ -1,5 +1,5 @@
 //! Tests of the traced driver. This executable runs the tests, and is also their launcher and the programs that they trace.
-use synod_programs::traced;
+use synod_lab_programs::traced;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod cases;

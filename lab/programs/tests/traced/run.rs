@@ -1,7 +1,7 @@
 //! Drives one traced program for a test.
 use std::{env, fs, path::PathBuf, time::Duration};
 
-use synod_programs::{Launch, Program, Stopped, traced};
+use synod_lab_programs::{Launch, Program, Stopped, traced};
 
 /// The script finds this executable in `$ME`, and plays a role by `"$ME" --play ROLE`.
 pub(crate) fn script(text: &str) -> Launch {

@@ -1,7 +1,7 @@
 //! The parts of `open-broadcast`.
 use std::time::Duration;
 
-use synod_maelstrom::{
+use synod_lab_maelstrom::{
     Call, Judged, Nemesis, Outcome, Plan, Test,
     workloads::{Name, Options},
 };

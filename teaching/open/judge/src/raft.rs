@@ -1,7 +1,7 @@
 //! The parts of `open-raft`.
 use std::time::Duration;
 
-use synod_maelstrom::{Nemesis, Plan};
+use synod_lab_maelstrom::{Nemesis, Plan};
 
 use crate::{
     store::Store,

@@ -1,6 +1,6 @@
 //! The parts of `open-shards`. Nine nodes form three groups, and key `k` belongs to shard `k % 12`.
 use serde_json::json;
-use synod_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
+use synod_lab_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
 
 use crate::{
     store::Store,

@@ -2,7 +2,7 @@
 use std::{rc::Rc, time::Duration};
 
 use serde_json::json;
-use synod_maelstrom::{
+use synod_lab_maelstrom::{
     Call, Findings, Test, Workload,
     workloads::{Name, Options, Requests},
 };

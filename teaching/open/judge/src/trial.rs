@@ -1,8 +1,8 @@
 //! What the parts of all labs share: running a plan, and limits on its figures.
 use std::{ffi::OsString, ops::Range, path::PathBuf, rc::Rc, time::Duration};
 
-use synod_maelstrom::{
-    Action, Call, Fault, Judged, Mode, Nemesis, Outcome, Plan, Planned, Test, Verdict, Workload,
+use synod_lab_maelstrom::{
+    Action, Call, Fault, Judged, Mode, Nemesis, Plan, Planned, Test, Verdict, Workload,
 };
 
 /// The error is the feedback.
@@ -91,15 +91,6 @@ pub(crate) fn kill(nodes: Vec<usize>, seconds: Range<u64>) -> Planned {
     Planned { at: seconds.start * SECOND, action: Action::Fault(Fault::Kill(nodes), seconds.end * SECOND) }
 }
 
-/// Only the errors that the checker judges count as answers. Otherwise a node could refuse any request with code 21.
-fn is_served(call: &Call) -> bool {
-    match call.outcome {
-        Outcome::Failed(20) => matches!(call.kind(), "read" | "cas"),
-        Outcome::Failed(22) => call.kind() == "cas",
-        outcome => outcome == Outcome::Ok,
-    }
-}
-
 /// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes them.
 pub(crate) fn served(
     judged: &Judged,
@@ -114,7 +105,7 @@ pub(crate) fn served(
     };
     let calls: Vec<&Call> = judged.run.calls.iter().filter(is_in).filter(|call| is_chosen(call)).collect();
     let refused: Vec<String> =
-        calls.iter().filter(|it| !is_served(it)).map(|it| format!("\n  {it}")).collect();
+        calls.iter().filter(|it| !it.is_served()).map(|it| format!("\n  {it}")).collect();
     if !calls.is_empty() && refused.len() * 10 <= calls.len() {
         return Ok(());
     }

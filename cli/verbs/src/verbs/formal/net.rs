@@ -7,7 +7,9 @@ use std::{
 use anyhow::anyhow;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
-use synod_nets::{Condition, Invariant, Net, NoInvariants, models, place_invariants, transition_invariants};
+use synod_concurrency_nets::{
+    Condition, Invariant, Net, NoInvariants, models, place_invariants, transition_invariants,
+};
 
 use super::{Limits, Report, Watch, counted, mistake_in, read_model};
 use crate::{
@@ -111,8 +113,9 @@ pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
     report.json = json!({ "net": net.name, "places": places, "transitions": transitions });
     let mut watch = Watch::new(&args.limits);
     if !args.invariants {
-        let analysis =
-            synod_nets::analyse(&net, &conditions, &mut |states, bytes| watch.goes_on(states, bytes));
+        let analysis = synod_concurrency_nets::analyse(&net, &conditions, &mut |states, bytes| {
+            watch.goes_on(states, bytes)
+        });
         behaviour::report(&net, &analysis, args, &mut report);
     }
     invariants(&net, args.invariants, &mut watch, &mut report);
@@ -183,7 +186,8 @@ fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, V
 
 fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
     let (mut trace, mut watch) = (open(path)?, Watch::new(&args.limits));
-    let replay = synod_nets::replay(&mut trace, &mut |states, bytes| watch.goes_on(states, bytes));
+    let replay =
+        synod_concurrency_nets::replay(&mut trace, &mut |states, bytes| watch.goes_on(states, bytes));
     let replay = replay.map_err(|error| mistake_in(path, &error))?;
     let (transactions, firings) =
         (counted(replay.transactions, "transaction"), counted(replay.firings, "firing"));

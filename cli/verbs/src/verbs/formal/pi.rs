@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use anyhow::anyhow;
 use clap::Args;
 use serde_json::{Value, json};
-use synod_pi::{Comparison, Difference, Equivalence, Process, Program, Side, Step, Walk};
+use synod_concurrency_pi::{Comparison, Difference, Equivalence, Process, Program, Side, Step, Walk};
 
 use super::{Limits, Report, Watch, counted, mistake_in, read_model};
 use crate::{
@@ -84,9 +84,10 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
     if let Some((other_name, other)) = other {
         let equivalence = if args.weak.is_some() { Equivalence::Weak } else { Equivalence::Strong };
         report.json["other"] = other_name.as_str().into();
-        let comparison = synod_pi::compare(&program, [process, other], equivalence, &mut |states, bytes| {
-            watch.goes_on(states, bytes)
-        });
+        let comparison =
+            synod_concurrency_pi::compare(&program, [process, other], equivalence, &mut |states, bytes| {
+                watch.goes_on(states, bytes)
+            });
         report.stop = comparison.as_ref().err().map(ToString::to_string);
         compared(comparison.ok(), equivalence, &mut report);
     } else if let Some(choices) = &args.step {
@@ -98,7 +99,8 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
 }
 
 fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &mut Report) {
-    let found = synod_pi::explore(program, process, &mut |states, bytes| watch.goes_on(states, bytes));
+    let found =
+        synod_concurrency_pi::explore(program, process, &mut |states, bytes| watch.goes_on(states, bytes));
     let at_least = if found.stop.is_some() { "at least " } else { "" };
     let (states, transitions) = (counted(found.states, "state"), counted(found.transitions, "transition"));
     report.row("state space", &format!("{at_least}{states}, {transitions}"));
@@ -124,7 +126,7 @@ fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &
 }
 
 fn step(program: &Program, process: Process, choices: &[usize], report: &mut Report) -> Result<(), Failure> {
-    let walk = match synod_pi::step(
+    let walk = match synod_concurrency_pi::step(
         program,
         process,
         &choices.iter().map(|choice| choice - 1).collect::<Vec<_>>(),

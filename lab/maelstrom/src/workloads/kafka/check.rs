@@ -121,8 +121,11 @@ fn text(message: &Value) -> String {
     integer(message).map_or_else(|| message.to_string(), |number| number.to_string())
 }
 
+/// Offsets with their messages.
+type Pairs<'a> = Vec<(i64, &'a Value)>;
+
 /// Reads the `msgs` of a reply. Go prints an empty map or slice as null.
-fn polled(messages: &Value) -> Option<Vec<(&str, Vec<(i64, &Value)>)>> {
+fn polled(messages: &Value) -> Option<Vec<(&str, Pairs<'_>)>> {
     let mut parts = Vec::new();
     if messages.is_null() {
         return Some(parts);

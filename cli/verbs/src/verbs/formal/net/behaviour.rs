@@ -1,6 +1,6 @@
 //! Reports what the search has found out about a net.
 use serde_json::{Value, json};
-use synod_nets::{Analysis, Bound, End, Net, Reachability, Witness};
+use synod_concurrency_nets::{Analysis, Bound, End, Net, Reachability, Witness};
 
 use super::{NetArgs, Property, Report, counted};
 
