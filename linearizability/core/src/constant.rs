@@ -1,5 +1,5 @@
 //! Judges objects that are only read, and whose initial value is unknown: each one holds what its first read found.
-use crate::{History, Verdict, Violation, hash::FastMap, history::Answer};
+use crate::{History, Verdict, Violation, hash::FastMap, history::Answer, sort};
 
 /// An order of all reads, or two that contradict each other.
 pub(crate) fn check(history: &History) -> Verdict {
@@ -17,7 +17,7 @@ pub(crate) fn check(history: &History) -> Verdict {
     }
     let mut order: Vec<usize> =
         (0..history.len()).filter(|&number| !history.packed()[number].is_open()).collect();
-    order.sort_by_key(|&number| (history.packed()[number].call, history.packed()[number].returned));
+    sort::by_key(&mut order, |&number| (history.packed()[number].call, history.packed()[number].returned));
     Verdict::Linearizable { order }
 }
 
@@ -26,7 +26,7 @@ pub(crate) fn contradiction(history: &History) -> Option<(usize, usize)> {
     let mut found = FastMap::<u32, (usize, Answer)>::default();
     let mut answered =
         history.packed().iter().enumerate().filter(|(_, operation)| !operation.is_open()).collect::<Vec<_>>();
-    answered.sort_by_key(|(_, operation)| operation.returned);
+    sort::by_number(&mut answered, |(_, operation)| operation.returned);
     for (number, operation) in answered {
         let answer = operation.class.answer;
         let &mut (first, known) = found.entry(operation.key.0).or_insert((number, answer));

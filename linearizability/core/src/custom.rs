@@ -19,6 +19,7 @@ use crate::{
         window::Interval,
     },
     sessions::{CustomOp, search_in_time},
+    sort,
     ties::{self, Tied},
 };
 
@@ -210,7 +211,7 @@ fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>>
     }
     let mut objects = objects.into_values().collect::<Vec<_>>();
     for object in &mut objects {
-        object.sort_by_key(|&number| calls[number as usize].call);
+        sort::by_number(object, |&number| calls[number as usize].call);
     }
     objects
 }
@@ -218,7 +219,7 @@ fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>>
 /// Checks the times of each client's operations. Returns whether some client called at the very time of its last answer.
 fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryError> {
     let mut numbers = (0..calls.len()).collect::<Vec<_>>();
-    numbers.sort_by_key(|&number| (calls[number].client, calls[number].span().turn(number)));
+    sort::by_key(&mut numbers, |&number| (calls[number].client, calls[number].span().turn(number)));
     let mut has_ties = false;
     for (&number, next) in numbers.iter().zip(numbers.iter().skip(1).map(Some).chain([None])) {
         let Call { client, call, returned, .. } = &calls[number];
@@ -350,7 +351,7 @@ where
             }
         }
         let mut counterexample = kept.into_iter().flatten().map(|number| number as usize).collect::<Vec<_>>();
-        counterexample.sort_unstable_by_key(|&number| self.calls[number].span().turn(number));
+        sort::by_key(&mut counterexample, |&number| self.calls[number].span().turn(number));
         let end = |&&number: &&usize| self.calls[number].returned.as_ref().map(|(at, _)| (*at, number));
         let stuck = *counterexample.iter().max_by_key(end).expect("nothing at all is linearizable");
         let reason = format!(

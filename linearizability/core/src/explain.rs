@@ -9,8 +9,6 @@ mod pairs;
 mod set;
 mod shrink;
 
-use std::collections::BTreeSet;
-
 use self::{
     narrow::Narrowed,
     shrink::{Stuck, shrink},
@@ -25,6 +23,7 @@ use crate::{
         pace::run_within,
         window::{Event, Window},
     },
+    sort,
 };
 
 /// Turns a refutation of this object into a small counterexample and a sentence. `wrong` is the first wrong answer, if it is known.
@@ -100,10 +99,12 @@ pub(crate) fn unexplained(history: &History, object: &Object, refutation: Refuta
 fn listed(history: &History, states: &[String]) -> String {
     let known = states.iter().filter(|state| !state.contains(SOMETHING_ELSE));
     let known = known.map(|state| shortened(&history.state_in_words(state)));
-    let known = known.collect::<BTreeSet<_>>();
+    let mut known = known.collect::<Vec<_>>();
+    sort::by(&mut known, Ord::cmp);
+    known.dedup();
     match known.len() {
         0 => "something else".to_owned(),
-        1..=4 => known.into_iter().collect::<Vec<_>>().join(" or "),
+        1..=4 => known.join(" or "),
         _ => "one of many other things".to_owned(),
     }
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use crate::{
     DataType, History, HistoryBuilder, Op, Operation, Output, Value,
     model::{AnyObject, Object},
+    sort,
 };
 
 /// A keyed sequence of pseudo-random numbers (SplitMix64).
@@ -83,7 +84,7 @@ impl Workload {
         let keys = if data_type == DataType::KeyValue { keys.max(1) } else { keys };
         let mut random = Random::new(seed);
         let mut plans = self.plans(&mut random);
-        plans.sort_by_key(|plan| plan.moment);
+        sort::by_number(&mut plans, |plan| plan.moment);
         let mut states = BTreeMap::<(Option<Value>, Option<Value>), _>::new();
         let mut operations = Vec::with_capacity(plans.len());
         for (number, plan) in plans.into_iter().enumerate() {
@@ -102,7 +103,7 @@ impl Workload {
                 None => operation,
             });
         }
-        operations.sort_by_key(|operation| operation.call);
+        sort::by_number(&mut operations, |operation| operation.call);
         let mut builder = HistoryBuilder::default().data_type(data_type);
         for operation in operations {
             builder.push(operation).expect("an operation of that type");

@@ -3,14 +3,11 @@
 //! Lanes per client, an interval per operation, the moment at which each takes place, the operation that got
 //! stuck. The page draws only what is in its window, so that 100,000 operations open as quickly as ten, and it
 //! loads nothing from anywhere.
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    io,
-};
+use std::{collections::BTreeMap, io};
 
 use serde::Serialize;
 
-use crate::{History, Operation, Ticks, Verdict};
+use crate::{History, Operation, Ticks, Verdict, hash::FastMap, sort};
 
 /// What the page is made from. Operations are rows, to keep the file small.
 #[derive(Serialize)]
@@ -142,8 +139,8 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict) -> Page<'a> {
         )
     };
     let mut operations: Vec<usize> = (0..history.len()).collect();
-    operations.sort_by_cached_key(|&number| (history.operation(number).call, number));
-    let places = operations.iter().copied().zip(0..).collect::<BTreeMap<usize, usize>>();
+    sort::by_key(&mut operations, |&number| (history.operation(number).call, number));
+    let places = operations.iter().copied().zip(0..).collect::<FastMap<usize, usize>>();
     let shown = |number: &usize| places.get(number).copied();
     let (stuck, counterexample) = match verdict {
         Verdict::NotLinearizable(violation) => {
@@ -179,16 +176,18 @@ const TOGETHER: usize = 20;
 /// what, and drop the distances, so that operations that are hours apart fit into one picture.
 fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
     let mut shown = counterexample.to_vec();
-    shown.sort_by_key(|place| place.abs_diff(stuck));
+    sort::by_key(&mut shown, |place| place.abs_diff(stuck));
     shown.truncate(TOGETHER);
     shown.sort_unstable();
     let ends = |place: usize| {
         let (_, _, call, returned, ..) = rows[place];
         [call, returned.unwrap_or(u64::MAX)]
     };
-    let times = shown.iter().flat_map(|&place| ends(place)).collect::<BTreeSet<_>>();
+    let mut times = shown.iter().flat_map(|&place| ends(place)).collect::<Vec<_>>();
+    times.sort_unstable();
+    times.dedup();
     let ranked = |place: usize| {
-        let [call, returned] = ends(place).map(|time| times.range(..time).count());
+        let [call, returned] = ends(place).map(|time| times.partition_point(|&other| other < time));
         (place, call, returned)
     };
     shown.into_iter().map(ranked).collect()

@@ -35,5 +35,5 @@ pub use synod_linearizability_histories::{
     DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Return,
     UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
 };
-use synod_linearizability_histories::{DataTypes, Ticks, function, hash, history, symbol};
+use synod_linearizability_histories::{DataTypes, Ticks, function, hash, history, sort, symbol};
 pub use verify::{OrderError, verify};

@@ -158,7 +158,9 @@ impl Function {
 
     /// The operation that a file calls so: by its name here or by another usual one, in any case, with its words joined in any way.
     pub(crate) fn named(name: &str) -> Option<Self> {
-        let own = Self::ALL.into_iter().find(|function| is_same(function.name(), name));
+        // Most files use the exact name, which is much quicker to compare.
+        let exact = Self::ALL.into_iter().find(|function| function.name() == name);
+        let own = exact.or_else(|| Self::ALL.into_iter().find(|function| is_same(function.name(), name)));
         own.or_else(|| {
             SYNONYMS.iter().find(|(synonym, _)| is_same(synonym, name)).map(|&(_, function)| function)
         })

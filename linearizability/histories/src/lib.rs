@@ -19,6 +19,8 @@ pub mod etcd;
 pub mod symbol;
 #[doc(hidden)]
 pub mod hash;
+#[doc(hidden)]
+pub mod sort;
 
 #[doc(hidden)]
 pub use data_type::DataTypes;

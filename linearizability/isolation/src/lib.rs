@@ -7,4 +7,4 @@ use synod_linearizability_core::{Call, DataType, Model, Verdict, check, check_mo
 pub use synod_linearizability_core::{
     History, HistoryError, Op, Operation, Options, OrderError, Output, ReadOptions, Value, Why,
 };
-use synod_linearizability_histories::hash;
+use synod_linearizability_histories::{hash, sort};

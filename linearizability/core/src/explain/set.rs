@@ -4,6 +4,7 @@ use crate::{
     function::Function,
     hash::{FastMap, FastSet},
     history::{Answer, Packed},
+    sort,
     symbol::Symbol,
 };
 
@@ -23,6 +24,6 @@ pub(super) fn unseen<'a>(history: &History, kept: impl Iterator<Item = (u32, &'a
         groups.entry(element).or_default().push(local);
     }
     let mut groups: Vec<Vec<u32>> = groups.into_values().collect();
-    groups.sort_unstable();
+    sort::by(&mut groups, Ord::cmp);
     groups
 }

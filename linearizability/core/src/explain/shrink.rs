@@ -21,6 +21,7 @@ use crate::{
     DataType, History, Op, Options, Output,
     fast::{self, Shortcut},
     function::Function,
+    hash::{FastMap, FastSet},
     history::{Answer, Packed},
     model::AnyObject,
     objects::{Object, Task},
@@ -163,7 +164,7 @@ impl Cut<'_> {
                         return;
                     }
                     checks += 1;
-                    let gone = part.iter().flatten().copied().collect::<BTreeSet<_>>();
+                    let gone = part.iter().flatten().copied().collect::<FastSet<_>>();
                     let rest =
                         self.kept.iter().copied().filter(|local| !gone.contains(local)).collect::<Vec<_>>();
                     if self.is_refuted(self.since, &rest) {
@@ -205,7 +206,7 @@ impl Cut<'_> {
     /// Pairs each acquisition of a lock with its release. If every client releases only what it has acquired, nobody else got the lock
     /// meanwhile, and so the others have an order without these two operations, too.
     fn holds(&self) -> Vec<Vec<u32>> {
-        let (mut acquired, mut holds) = (BTreeMap::new(), Vec::new());
+        let (mut acquired, mut holds) = (FastMap::default(), Vec::new());
         for &local in &self.kept {
             let &Packed { client, class, .. } = self.get(local);
             match (class.function, class.answer, acquired.remove(&client)) {
@@ -244,7 +245,7 @@ impl Cut<'_> {
         let is_seen =
             |value: Symbol| in_logs.contains(&value) || self.is_register() && self.is_in_text(value);
         let mut values = BTreeMap::<Symbol, Vec<u32>>::new();
-        let mut needed = BTreeSet::new();
+        let mut needed = FastSet::default();
         for &local in &self.kept {
             let class = self.get(local).class;
             let value = match (class.function, class.answer) {
@@ -365,7 +366,8 @@ impl Cut<'_> {
 
     /// Lists the values that the register may have held at the cut: each value that is mentioned, no value, and one other value.
     fn initials(&self, kept: &[u32]) -> Vec<Option<crate::Value>> {
-        let mut mentioned = BTreeSet::from([Symbol::NONE]);
+        let mut mentioned = BTreeSet::new();
+        mentioned.insert(Symbol::NONE);
         for &local in kept {
             let class = self.get(local).class;
             mentioned.extend(class.arguments);

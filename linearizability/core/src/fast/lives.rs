@@ -1,6 +1,6 @@
 //! The lives of values in a container: when each was put in, and when it was taken out.
 use super::{Operations, Shortcut};
-use crate::{function::Function, hash::FastMap, history::Answer, symbol::Symbol};
+use crate::{function::Function, hash::FastMap, history::Answer, sort, symbol::Symbol};
 
 /// A time that is later than every call and return.
 pub(super) const NEVER: u64 = u64::MAX;
@@ -144,7 +144,7 @@ impl Covered {
 /// The operations on values that cover a span without a gap, for a core: a chain of overlapping lives.
 pub(super) fn cover_of(lives: impl Iterator<Item = Life>, from: u64, to: u64) -> Vec<u32> {
     let mut present = lives.filter_map(|life| life.presence().map(|span| (span, life))).collect::<Vec<_>>();
-    present.sort_by_key(|(span, _)| *span);
+    sort::by_key(&mut present, |(span, _)| *span);
     let mut core = Vec::new();
     let mut reached = from;
     let mut candidates = present.into_iter().peekable();

@@ -9,7 +9,7 @@ use super::{
     lives::{Covered, Life, Lives, NEVER, cover_of, refuted},
     unanswered::{self, Deadline, First},
 };
-use crate::function::Function;
+use crate::{function::Function, sort};
 
 pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
     let mut lives = match Lives::new(operations, Function::Insert, Function::DeleteMin) {
@@ -20,7 +20,7 @@ pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
     if lives.lives.iter().all(|life| life.value.is_small()) {
         lives.lives.sort_unstable_by_key(|life| life.value);
     } else {
-        lives.lives.sort_by_cached_key(|life| interner.value(life.value));
+        sort::by_key(&mut lives.lives, |life| interner.value(life.value));
     }
     unanswered::judge(lives, deadlines, judge_lives)
 }

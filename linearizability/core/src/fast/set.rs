@@ -8,6 +8,7 @@ use crate::{
     function::Function,
     hash::FastMap,
     history::{Answer, Packed},
+    sort,
     symbol::Symbol,
 };
 
@@ -34,7 +35,7 @@ pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
         }
     }
     // The sort is stable, so reads that found the same set stay in the order of their calls.
-    reads.sort_by_key(|read| read.elements.len());
+    sort::by_number(&mut reads, |read| read.elements.len() as u64);
     let set = Set { operations, additions, reads };
     match set.blocks() {
         Ok(blocks) => set.ordered(&blocks),

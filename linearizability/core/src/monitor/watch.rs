@@ -16,6 +16,7 @@ use crate::{
         turns::AnySearch,
         window::{Event, Interval, Window},
     },
+    sort,
 };
 
 /// An operation in the window: its place in the order is not settled yet.
@@ -105,7 +106,7 @@ impl Watch {
         if is_open.contains(&true) {
             return Found::Undecided;
         }
-        states.sort();
+        sort::by(&mut states, Ord::cmp);
         states.dedup();
         states.truncate(4);
         Found::Nothing(states)

@@ -10,7 +10,7 @@ use super::{
     facts::Facts,
     relation::{Link, Relation, Rule, Step},
 };
-use crate::{History, explain::found::mistake};
+use crate::{History, explain::found::mistake, sort};
 
 /// Why there is no order.
 pub struct Proof {
@@ -43,7 +43,9 @@ type Via<'a> = &'a dyn Fn(u32, u32) -> Vec<u32>;
 
 impl Proof {
     pub(crate) fn unwritten(relation: &Relation<'_>, read: u32) -> Self {
-        let events = with_what_they_need(relation, BTreeSet::from([read]));
+        let mut events = BTreeSet::new();
+        events.insert(read);
+        let events = with_what_they_need(relation, events);
         Proof { events, reason: Reason::Unwritten(read) }
     }
 
@@ -159,7 +161,7 @@ pub fn contradiction(
         );
     };
     let mut numbers = kept.events.iter().map(|event| event.number as usize).collect::<Vec<_>>();
-    numbers.sort_by_key(|&number| (history.packed()[number].call, number));
+    sort::by_key(&mut numbers, |&number| (history.packed()[number].call, number));
     Judgement::violated(Speaker { history, facts: &kept }.sentence(&proof.reason), numbers)
 }
 

@@ -10,7 +10,7 @@ use super::{
     frontier::{Action, Calls, Configuration, Keep, Open, Stepper, without},
 };
 use crate::{
-    fast::Operations, function::Function, hash::FastMap, history::Answer, search::window::Event,
+    fast::Operations, function::Function, hash::FastMap, history::Answer, search::window::Event, sort,
     symbol::Symbol,
 };
 
@@ -229,7 +229,7 @@ impl<'a> Sweep<'a> {
                 of_element.filter(|(_, it)| self.operations.get(*it).class.function != Function::Read),
             );
         }
-        order.sort_by_key(|(moment, _)| *moment);
+        sort::by_number(&mut order, |&((high, low), _)| (u64::from(high) << 32) | u64::from(low));
         order.into_iter().map(|(_, operation)| operation).collect()
     }
 }

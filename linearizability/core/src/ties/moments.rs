@@ -3,6 +3,7 @@ use crate::{
     generate::Random,
     hash::{FastMap, FastSet},
     history::{Clock, Span},
+    sort,
 };
 
 /// A client is answered and calls again, at one moment.
@@ -45,7 +46,7 @@ impl Moments {
         let mut in_turn = (0..spans.len()).collect::<Vec<_>>();
         let turn = |&number: &usize| spans[number].turn(number);
         if !in_turn.is_sorted_by_key(turn) {
-            in_turn.sort_unstable_by_key(turn);
+            sort::by_key(&mut in_turn, turn);
         }
         let mut latest = FastMap::<u64, usize>::default();
         let mut turns: Vec<(u64, Turn)> = Vec::new();

@@ -97,9 +97,10 @@ const NOTHING: [&str; 35] = [
 pub(crate) fn is_nothing(text: &str) -> bool {
     const LONGEST: usize = 40;
     let joins = |letter: char| letter.is_whitespace() || "-_:.()<>[]{}\"'`".contains(letter);
-    let letters = || text.chars().filter(|letter| !joins(*letter)).flat_map(char::to_lowercase);
+    let letters =
+        || text.chars().filter(|letter| !joins(*letter)).flat_map(char::to_lowercase).collect::<String>();
     // Databases write `\N` into their files.
-    text == "\\N" || text.len() <= LONGEST && NOTHING.iter().any(|word| word.chars().eq(letters()))
+    text == "\\N" || text.len() <= LONGEST && NOTHING.contains(&letters().as_str())
 }
 
 #[cfg(test)]

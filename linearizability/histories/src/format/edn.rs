@@ -5,7 +5,7 @@ use std::{
 };
 
 use super::date;
-use crate::{HistoryError, Value};
+use crate::{HistoryError, Value, sort};
 
 /// A form. Tags are dropped, except of instants and UUIDs; a set is a vector of its elements, in the order of their texts.
 #[derive(Clone, Debug, PartialEq)]
@@ -83,7 +83,7 @@ impl fmt::Display for Edn {
             Edn::Map(entries) => {
                 let mut entries: Vec<String> =
                     entries.iter().map(|(key, value)| format!("{key} {value}")).collect();
-                entries.sort_unstable();
+                sort::by(&mut entries, Ord::cmp);
                 write!(f, "{{{}}}", entries.join(", "))
             }
         }
@@ -177,7 +177,7 @@ impl<'a> Reader<'a> {
         }
         if self.rest.starts_with('{') {
             let mut elements = self.sequence('}', depth)?;
-            elements.sort_by_cached_key(Edn::to_string);
+            sort::by_key(&mut elements, Edn::to_string);
             return Ok(Edn::Vector(elements));
         }
         let tag = self.token();

@@ -16,7 +16,7 @@ use super::{
     fields::{Unread, is_acknowledgement, is_blank, is_failure, is_flag, is_no},
     json::first_object,
 };
-use crate::{HistoryError, Value, function::Function};
+use crate::{HistoryError, Value, function::Function, sort};
 
 /// What happened to one operation of one process.
 #[derive(Debug)]
@@ -198,16 +198,16 @@ impl<'a> Events<'a> {
         }
         if has_all(index) {
             let mut indices: Vec<Option<i64>> = places.iter().map(index).collect();
-            indices.sort_unstable();
+            sort::by(&mut indices, Ord::cmp);
             if indices.windows(2).all(|pair| pair[0] != pair[1]) {
-                places.sort_by_key(|place| place.index);
+                sort::by_key(&mut places, |place| place.index);
                 // The order of the indices counts, so times that disagree are left out.
                 places.iter_mut().for_each(|place| place.time = None);
                 return Ok(Some(places));
             }
         }
         if has_all(time) && places.iter().all(|place| place.time >= Some(0)) {
-            places.sort_by_key(|place| place.time);
+            sort::by_key(&mut places, |place| place.time);
             return Ok(Some(places));
         }
         let key = if has_index { index } else { time };

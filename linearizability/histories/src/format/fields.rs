@@ -8,7 +8,7 @@ use super::{
     doubts::is_answered,
     http,
 };
-use crate::{HistoryError, hash::FastMap};
+use crate::{HistoryError, hash::FastMap, sort};
 
 /// Whether a field holds what programs write where they have nothing to say.
 pub(crate) fn is_zero(text: &str) -> bool {
@@ -174,7 +174,7 @@ impl Unread {
     /// The names of all fields that were seen, in their order.
     pub(super) fn names(&self) -> Vec<&str> {
         let mut names = self.names.keys().map(String::as_str).collect::<Vec<_>>();
-        names.sort_unstable();
+        sort::by(&mut names, Ord::cmp);
         names
     }
 }

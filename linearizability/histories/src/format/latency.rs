@@ -10,7 +10,7 @@ use super::{
     row::{Cells, cell},
     times::{Decimal, decimal},
 };
-use crate::HistoryError;
+use crate::{HistoryError, sort};
 
 const SECOND: u64 = 1_000_000_000;
 
@@ -48,7 +48,7 @@ pub(super) fn add_ends(header: &mut Header, rows: &mut [(usize, Cells)]) -> Resu
     }
     let digits = |place: usize| rows.iter().filter_map(|(_, cells)| cell(cells, place)).map(digits).max();
     let digits = [start, latency].map(|place| digits(place).unwrap_or(0));
-    calls.sort_by(|one, next| (&one.client, one.start).cmp(&(&next.client, next.start)));
+    sort::by(&mut calls, |one, next| (&one.client, one.start).cmp(&(&next.client, next.start)));
     let units = units(header, [start, latency], &calls, digits)?;
     let slack = resolution(units[0], digits[0]) + resolution(units[1], digits[1]);
 

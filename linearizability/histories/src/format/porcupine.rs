@@ -18,7 +18,7 @@ use super::{
     json::{Objects, first_object},
     recorder::Clients,
 };
-use crate::{History, HistoryBuilder, HistoryError, Operation, Value, hash::FastMap};
+use crate::{History, HistoryBuilder, HistoryError, Operation, Value, hash::FastMap, sort};
 
 pub(super) fn is_recognised(text: &str) -> bool {
     let object = first_object(text);
@@ -122,7 +122,7 @@ fn for_each_call(
         }
     }
     let mut open = open.into_values().collect::<Vec<_>>();
-    open.sort_unstable_by_key(|call| call.at);
+    sort::by_key(&mut open, |call| call.at);
     open.into_iter().try_for_each(visit)?;
     Ok(now > 0)
 }

@@ -4,7 +4,7 @@ use super::{
     events::Event,
     json::Who,
 };
-use crate::{History, HistoryBuilder, HistoryError, Op, Operation, Output, Value, hash::FastMap};
+use crate::{History, HistoryBuilder, HistoryError, Op, Operation, Output, Value, hash::FastMap, sort};
 
 /// Pairs calls with returns, process by process. Only what is open is held as it was read: a long history has few of these.
 pub(super) struct Recorder {
@@ -113,7 +113,7 @@ impl Recorder {
         let open = std::mem::take(&mut self.open);
         let call = |(client, (call, event))| Call { client, call, returned: call, event };
         let mut calls: Vec<Call> = open.into_iter().map(call).collect();
-        calls.sort_unstable_by_key(|call| (call.call, call.event.line));
+        sort::by_key(&mut calls, |call| (call.call, call.event.line));
         calls
     }
 

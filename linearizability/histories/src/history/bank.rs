@@ -5,6 +5,7 @@ use super::{HistoryBuilder, Start};
 use crate::{
     HistoryError, Op, Operation, Output, Return, Value,
     format::{accounts::numbered, edn::brief},
+    sort,
 };
 
 /// The number of reads that are asked what the accounts started with.
@@ -95,8 +96,8 @@ impl HistoryBuilder {
                 _ => {}
             }
         }
-        reads.sort_by_key(|(call, ..)| *call);
-        transfers.sort_by_key(|transfer| transfer.call);
+        sort::by_number(&mut reads, |(call, ..)| *call);
+        sort::by_number(&mut transfers, |transfer| transfer.call);
         let starts = reads.iter().take(READS).filter_map(|(call, end, values)| {
             let begun = transfers.iter().take_while(|transfer| transfer.call <= *end);
             starts(self.history.accounts, values, begun, *call)

@@ -13,6 +13,7 @@ use crate::{
     },
     function::Function,
     hash::FastMap,
+    sort,
     symbol::{Interner, Symbol},
 };
 
@@ -219,7 +220,7 @@ impl HistoryBuilder {
 
     /// Puts the operations into the order of their calls.
     pub(crate) fn sort_by_call(&mut self) {
-        self.history.operations.sort_by_key(|operation| operation.call);
+        sort::by_number(&mut self.history.operations, |operation| operation.call);
     }
 
     /// The history, if every client had one operation at a time and all operations are of one type.

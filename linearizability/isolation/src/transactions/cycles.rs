@@ -11,7 +11,7 @@ use super::{
     search::{Class, Search, Walk},
     versions::Versions,
 };
-use crate::hash::FastMap;
+use crate::{hash::FastMap, sort};
 
 /// Edges that may be looked at in search of one class, after a cycle was found. In a tangle of ten thousands of
 /// cycles that are all long, the shortest would cost the square of it.
@@ -37,7 +37,7 @@ pub(super) fn cycles(versions: &Versions<'_>, graph: &Graph) -> Vec<Anomaly> {
             find(graph, order, &mut search, &mut best);
         }
     }
-    best.cycles.sort_by_key(|(kind, ..)| *kind);
+    sort::by_key(&mut best.cycles, |(kind, ..)| *kind);
     let anomaly = |(kind, mut walk, is_shortest): (AnomalyKind, Walk, bool)| {
         // A circle has no beginning; it is told from its first transaction on.
         let first = (0..walk.len()).min_by_key(|&place| walk[place].0).unwrap_or(0);

@@ -6,7 +6,7 @@
 use std::{cmp::Reverse, collections::BinaryHeap};
 
 use super::{Operation, Status, Transaction, TransactionHistory};
-use crate::{Value, generate::Random};
+use crate::{Value, generate::Random, sort};
 
 /// What clients do.
 #[derive(Clone, Debug)]
@@ -127,7 +127,7 @@ impl TransactionLoad {
             free[place] = returned + 1 + random.below(PAUSE / 5);
             events.push(Reverse((free[place] + random.below(PAUSE), place)));
         }
-        done.sort_by_key(|transaction| (transaction.call, transaction.client));
+        sort::by_key(&mut done, |transaction| (transaction.call, transaction.client));
         debug_assert!(done.iter().all(|each| each.status != Status::Unknown || each.returned.is_none()));
         TransactionHistory::new(done).expect("clients take turns, and values are new")
     }

@@ -7,7 +7,7 @@ use super::{
     registers,
     versions::{List, Versions},
 };
-use crate::Options;
+use crate::{Options, sort};
 
 /// How much of each other transactions may see. Each level proscribes what the one before does, and more.
 ///
@@ -198,7 +198,7 @@ pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
     anomalies.extend(versions.lost_update());
     let graph = versions.dependencies();
     anomalies.extend(cycles(&versions, &graph));
-    anomalies.sort_by_key(|anomaly| anomaly.kind);
+    sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     let committed_cycles = committed_cycles(history, &anomalies);
     let unordered = |list: &&List<'_>| list.unread.len() > 1;
     Report {

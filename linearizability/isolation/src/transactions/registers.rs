@@ -11,7 +11,7 @@ mod search;
 use super::{
     Anomaly, AnomalyKind, Level, Model, Order, Report, TransactionHistory, Verdict, model::least_level,
 };
-use crate::Options;
+use crate::{Options, sort};
 use order::Found;
 use reads::Registers;
 
@@ -27,7 +27,7 @@ pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
         judged.by_order(&registers, options);
     }
     let Judged { mut anomalies, verdicts } = judged;
-    anomalies.sort_by_key(|anomaly| anomaly.kind);
+    sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     anomalies.dedup_by_key(|anomaly| anomaly.kind);
     Report::of_registers(anomalies, registers.live().count(), verdicts)
 }

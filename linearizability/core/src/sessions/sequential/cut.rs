@@ -8,7 +8,9 @@ use super::{Bounds, Decision, Time, decide, facts};
 use crate::{
     History,
     function::Function,
+    hash::FastSet,
     history::{Answer, Class},
+    sort,
     symbol::Symbol,
 };
 
@@ -28,7 +30,7 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
         loop {
             let mut survivors = Vec::new();
             for part in left.chunks(chunk) {
-                let gone = part.iter().flatten().copied().collect::<BTreeSet<_>>();
+                let gone = part.iter().flatten().copied().collect::<FastSet<_>>();
                 let rest = kept.iter().copied().filter(|number| !gone.contains(number)).collect::<Vec<_>>();
                 checks += 1;
                 if checks > CHECKS || bounds.spend(COST * rest.len()).is_some() {
@@ -50,7 +52,7 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
             break;
         }
     }
-    kept.sort_by_key(|&number| (history.packed()[number].call, number));
+    sort::by_key(&mut kept, |&number| (history.packed()[number].call, number));
     kept
 }
 

@@ -7,7 +7,7 @@ use super::{
     },
     CustomOp,
 };
-use crate::{History, Op, Output, hash::FastMap, objects};
+use crate::{History, Op, Output, hash::FastMap, objects, sort};
 
 pub(super) const NONE: u32 = u32::MAX;
 
@@ -98,7 +98,7 @@ impl<'a> Layout<'a> {
     pub(super) fn of(operations: &[CustomOp], near: &[usize], objects: usize) -> Layout<'static> {
         let hints = places_in(near);
         let mut in_turn = operations.to_vec();
-        in_turn.sort_by_key(|asked| asked.span.turn(asked.number as usize));
+        sort::by_key(&mut in_turn, |asked| asked.span.turn(asked.number as usize));
         let mut places = FastMap::<u64, usize>::default();
         let mut clients: Vec<Vec<Call>> = Vec::new();
         for CustomOp { number, span, object, class } in in_turn {

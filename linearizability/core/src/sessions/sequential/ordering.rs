@@ -9,7 +9,10 @@
 //! each client that comes after it. A new pair changes a prefix or a suffix of each client's events, which ends at
 //! the first one that knew already.
 use super::{super::saturate::Known, Bounds, Outcome};
-use crate::sessions::facts::{Facts, Source};
+use crate::{
+    sessions::facts::{Facts, Source},
+    sort,
+};
 
 pub(super) struct Ordering<'a> {
     facts: &'a Facts,
@@ -86,7 +89,7 @@ impl<'a> Ordering<'a> {
         }
         let mut list =
             (0..self.facts.len()).filter(|&event| self.facts.get(event).writes).collect::<Vec<_>>();
-        list.sort_by_key(|&write| (self.places[write as usize], write));
+        sort::by_key(&mut list, |&write| (self.places[write as usize], write));
         let Some(first) = self.frame(&list, 0) else { return Ok(Outcome::Found) };
         let mut frames = vec![first];
         while let Some(frame) = frames.last_mut() {
@@ -124,7 +127,7 @@ impl<'a> Ordering<'a> {
     pub(super) fn order(&self) -> Vec<usize> {
         let before = |event: u32| self.row(Past, event).iter().map(|&count| u64::from(count)).sum::<u64>();
         let mut order = (0..self.facts.len()).collect::<Vec<_>>();
-        order.sort_by_cached_key(|&event| (before(event), event));
+        sort::by_key(&mut order, |&event| (before(event), event));
         order.into_iter().map(|event| self.facts.get(event).number as usize).collect()
     }
 
@@ -140,7 +143,7 @@ impl<'a> Ordering<'a> {
             |write: u32| !writers().filter_map(|other| next(&other)).any(|other| self.has(other, write));
         let mut candidates =
             writers().filter(|writer| next(writer).is_some_and(comes_first)).collect::<Vec<_>>();
-        candidates.sort_by_key(|writer| next(writer).map(|write| self.places[write as usize]));
+        sort::by_key(&mut candidates, |writer| next(writer).map(|write| self.places[write as usize]));
         Some(Frame { listed, key, writers: candidates, next: 0, changed: self.changed.len() })
     }
 

@@ -26,6 +26,7 @@ use super::{
 use crate::{
     hash::FastMap,
     search::bytes::table,
+    sort,
     specialized::{End, Specialist},
 };
 
@@ -160,7 +161,7 @@ impl Walk {
             self.is_exact &= unchecked.leap(&self.ledger, leap, fuel, &mut self.unproven).is_some();
         }
         fuel.0 = fuel.0.saturating_sub(whole - share.0);
-        arrivals.sort_by_key(|(_, order)| order.len());
+        sort::by_key(&mut arrivals, |(_, order)| order.len());
         arrivals
     }
 
@@ -182,7 +183,7 @@ impl Walk {
         };
         let until = returned(&due);
         let mut reads = cut.left(ledger, until).filter(is_read).collect::<Vec<_>>();
-        reads.sort_by_key(returned);
+        sort::by_number(&mut reads, returned);
         if ledger.only_grows {
             // A counter that only grows is read in the order of its sums, so only the read with the least sum can be next. If several
             // found that sum, the one that was called first is taken, and `Cut::settle` places the others right after it.
@@ -378,7 +379,7 @@ impl Specialist for Walk {
             }
         } else {
             self.is_exact &= self.list_leaps(&mut frame, &mut fuel).is_some();
-            frame.leaps.sort_by_cached_key(|leap| Reverse(rank(&self.ledger, leap)));
+            sort::by_key(&mut frame.leaps, |leap| Reverse(rank(&self.ledger, leap)));
             // The spans of a counter find many leaps several times.
             frame.leaps.dedup();
             self.bytes += frame.leaps.iter().map(bytes_of).sum::<usize>();
