@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use synod_protocol::{NodeId, Place, Recording, Step, What};
 use synod_simulator::{Config, Fault, Group, Liveness, Simulation, Tolerance};
 
-use crate::toys::{Ledger, Rules, new_values, short};
+use crate::toys::{Ledger, Rules, erased, new_values, short};
 
 /// Three nodes of which two are needed, one that is needed alone, and two that can replace each other. The node n7 is in no group.
 fn groups(_: &Rules) -> Vec<Group> {
@@ -23,7 +23,7 @@ fn config(seed: u64, needed: u32, faults: &[Fault]) -> Config {
 /// Returns the nodes that lost their disks, and those that were healed.
 fn run(config: Config) -> (BTreeSet<u32>, Vec<u32>) {
     let (rules, mut recording) = (Rules::sound(&config), Recording::default());
-    let simulation = Simulation::new(config, rules, new_values, &mut recording).expect("sound knobs");
+    let simulation = Simulation::new(config, rules, new_values, erased(&mut recording)).expect("sound knobs");
     let healed = match simulation.groups(groups).run().liveness {
         Liveness::Live { core, .. } | Liveness::Stuck { core, .. } => core.iter().map(|id| id.0).collect(),
         _ => Vec::new(),

@@ -10,6 +10,8 @@ use synod_simulator::keyed::{Call, Deviation, Draw, Minimised, TrialResult, mini
 use synod_simulator::untimed::{self, Counterexample, Extract, Judge};
 use synod_simulator::{ClientCall, Config, Draws, Fault, Liveness, Outcome, Simulation, Site, Strikes};
 
+use crate::toys::erased;
+
 /// n1 gives a lease to one node at a time, and waits until it ends. The node with the lease answers clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Lease {
@@ -197,7 +199,7 @@ fn config(seed: u64, nodes: u32) -> Config {
 fn ask(_: ClientId, _: u64, _: &mut Draws) {}
 
 fn run(config: &Config, bug: Option<Bug>) -> Outcome<Lease> {
-    Simulation::new(config.clone(), bug, ask, OneHolder::default()).expect("sound knobs").run()
+    Simulation::new(config.clone(), bug, ask, erased(&mut OneHolder::default())).expect("sound knobs").run()
 }
 
 /// The deviations of a run, and its outcome.
@@ -283,8 +285,10 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
         let config = config(seed, 3);
         // The list of actions alone does not fail, because the violation needs a wrong clock.
         let mut extract = Extract::default();
-        let observer = (&mut extract, OneHolder::default());
-        let outcome = Simulation::new(config.clone(), Some(bug), ask, observer).expect("sound knobs").run();
+        let mut observer = (&mut extract, OneHolder::default());
+        let outcome = Simulation::new(config.clone(), Some(bug), ask, erased(&mut observer))
+            .expect("sound knobs")
+            .run();
         let violation = outcome.violation.expect("it fails");
         let found = Counterexample { nodes: 3, actions: extract.into_actions(), violation };
         assert_eq!(untimed::minimise(&Held(Some(bug)), found, 2_000_000), None, "seed {seed}");

@@ -6,7 +6,7 @@ use synod_simulator::{
     Action, Config, Delay, Fault, Moment, Predicates, Scenario, Shape, Simulation, Vocabulary, Who,
 };
 
-use crate::toys::{Ledger, Rules, new_values, run, short};
+use crate::toys::{Ledger, Rules, erased, new_values, run, short};
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
@@ -25,8 +25,8 @@ fn predicates() -> Predicates<Ledger> {
 fn steps(config: Config) -> Vec<Step<'static, Ledger>> {
     let mut recording = Recording::default();
     let rules = Rules::sound(&config);
-    let observer = (&mut recording, Checker::new(rules.clone()));
-    let outcome = Simulation::new(config, rules, new_values, observer)
+    let mut observer = (&mut recording, Checker::new(rules.clone()));
+    let outcome = Simulation::new(config, rules, new_values, erased(&mut observer))
         .expect("sound knobs")
         .favourite(|node: &Ledger| node.id() == NodeId(1))
         .predicates(predicates())

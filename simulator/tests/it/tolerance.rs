@@ -7,7 +7,7 @@ use synod_simulator::{
     Action, Config, ConfigError, Fault, Liveness, Moment, Scenario, Simulation, Tolerance, Who,
 };
 
-use crate::toys::{Ledger, Rules, new_values, run, short};
+use crate::toys::{Ledger, Rules, erased, new_values, run, short};
 
 const MASTER: NodeId = NodeId(5);
 
@@ -53,7 +53,8 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
         let tolerance = Tolerance { needed: Some(1), ..Tolerance::default() };
         let config = Config { tolerance, ..short(seed) }.with_faults(&Fault::ALL);
         let (rules, mut recording) = (Rules::sound(&config), Recording::default());
-        let simulation = Simulation::new(config, rules, new_values, &mut recording).expect("sound knobs");
+        let simulation =
+            Simulation::new(config, rules, new_values, erased(&mut recording)).expect("sound knobs");
         let liveness = simulation.comes_back(|id| id == MASTER).run().liveness;
         let steps: Vec<Step<'static, Ledger>> = recording.into_steps();
         let ended = |step: &&Step<'static, Ledger>| matches!(step.what, What::Ended { .. });

@@ -254,7 +254,16 @@ pub(crate) fn run<O: Observer<Ledger>>(config: Config, observer: O) -> Outcome<L
     run_with(config, rules, observer)
 }
 
-pub(crate) fn run_with<O: Observer<Ledger>>(config: Config, rules: Rules, observer: O) -> Outcome<Ledger> {
-    let simulation = Simulation::new(config, rules, new_values, observer).expect("sound knobs");
+/// Hides an observer's type. Each further type of observer would compile the whole simulator again.
+pub(crate) fn erased<N: Node>(observer: &mut impl Observer<N>) -> &mut dyn Observer<N> {
+    observer
+}
+
+pub(crate) fn run_with<O: Observer<Ledger>>(
+    config: Config,
+    rules: Rules,
+    mut observer: O,
+) -> Outcome<Ledger> {
+    let simulation = Simulation::new(config, rules, new_values, erased(&mut observer)).expect("sound knobs");
     simulation.favourite(|node: &Ledger| node.id == NodeId(1)).run()
 }

@@ -5,13 +5,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use synod_protocol::contract::Checker;
 use synod_protocol::{
-    Answer, Caller, ClientId, Durable, Effects, Message, Never, Node, NodeId, Nodes, Observer, Place,
-    Recording, Stable, Step, Time, Violation, What, majority,
+    Answer, Caller, Durable, Effects, Message, Never, Node, NodeId, Nodes, Observer, Place, Recording,
+    Stable, Step, Time, Violation, What, majority,
 };
 use synod_simulator::untimed::{self, Extract, LostDisks, Moves, World, with_late_replies};
-use synod_simulator::{Action, Config, Draws, Fault, Outcome, Scenario, Simulation, Who};
+use synod_simulator::{Action, Config, Fault, Outcome, Scenario, Simulation, Who};
 
-use crate::toys::{new_values, short};
+use crate::toys::{erased, new_values, short};
 
 /// A set that a majority stores. A node whose disk does not say that it has joined asks all others for their values.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -217,9 +217,8 @@ fn run<O: Observer<Mirror>>(
     also: O,
 ) -> Outcome<Mirror> {
     let rules = Rules { nodes: config.nodes, joins };
-    let ask = |client: ClientId, nth: u64, draws: &mut Draws| new_values(client, nth, draws);
-    let observer = (Kept::default(), (Checker::new(rules), also));
-    Simulation::new(config, rules, ask, observer).expect("sound knobs").whole(whole).run()
+    let mut observer = (Kept::default(), (Checker::new(rules), also));
+    Simulation::new(config, rules, new_values, erased(&mut observer)).expect("sound knobs").whole(whole).run()
 }
 
 #[test]
