@@ -102,7 +102,7 @@ fn clippy() -> Result<()> {
 }
 
 fn test() -> Result<()> {
-    must_hold(&mut cargo(TESTS))
+    must_hold(cargo(TESTS).env("SYNOD_LONG_TESTS", "1"))
 }
 
 fn alone() -> Result<()> {

@@ -6,6 +6,7 @@
 use std::fmt::Write as _;
 
 use synod_linearizability::{History, Options, ReadOptions, Verdict, check, generate::Random};
+use synod_tests_child::short_or_long;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Kind {
@@ -398,11 +399,11 @@ fn is_linearizable(text: &str) -> bool {
     }
 }
 
-/// Six thousand histories; `SYNOD_HISTORIES=100000 cargo test --release` judges more.
+/// CI judges six thousand histories; `SYNOD_HISTORIES=100000 cargo test --release` judges more.
 #[test]
 fn histories_in_jepsens_forms_agree_with_a_search() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
-    let count = asked.unwrap_or(6_000).div_ceil(KINDS.len() as u64);
+    let count = asked.unwrap_or(short_or_long(1_500, 6_000)).div_ceil(KINDS.len() as u64);
     for kind in KINDS {
         let mut random = Random::new(22);
         let (mut judged, mut linearizable) = (0, 0);

@@ -3,6 +3,7 @@ use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, check,
     generate::{Random, Workload, operations, unique_operations},
 };
+use synod_tests_child::short_or_long;
 
 use crate::{brute_force, is_linearizable, violation};
 
@@ -202,11 +203,11 @@ pub(crate) fn agree_with_brute_force(seed: u64, count: u64) -> Vec<(Recipe, u64)
     judged
 }
 
-/// Ten thousand histories; `SYNOD_HISTORIES=1000000 cargo test --release` judges a million.
+/// CI judges ten thousand histories; `SYNOD_HISTORIES=1000000 cargo test --release` judges a million.
 #[test]
 fn all_types_agree_with_brute_force() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
-    let count = asked.unwrap_or(10_000).div_ceil(4 * DataType::ALL.len() as u64);
+    let count = asked.unwrap_or(short_or_long(4_000, 10_000)).div_ceil(4 * DataType::ALL.len() as u64);
     for (recipe, linearizable) in agree_with_brute_force(1, count) {
         let good = count / 8..count * 7 / 8;
         assert!(good.contains(&linearizable), "{recipe:?}: {linearizable} of {count} are linearizable");
@@ -216,7 +217,7 @@ fn all_types_agree_with_brute_force() {
 
 #[test]
 fn what_is_linearizable_by_construction_is_found_so() {
-    for seed in 0..4 {
+    for seed in 0..short_or_long(1, 4) {
         for data_type in DataType::ALL {
             let load = Workload { seed, operations: 200, clients: 3, ..Workload::default() };
             assert!(

@@ -34,6 +34,11 @@ const NOT_INHERITED: &[&str] = &[
     "BASH_ENV",
 ];
 
+/// Chooses the size of a slow test: `long` if `SYNOD_LONG_TESTS` is set, as in CI, and `short` for plain `cargo test`.
+pub fn short_or_long<T>(short: T, long: T) -> T {
+    if env::var_os("SYNOD_LONG_TESTS").is_some() { long } else { short }
+}
+
 /// A command line. The methods that configure it are those of [`Command`].
 #[derive(Debug)]
 pub struct Program {

@@ -7,6 +7,7 @@ use synod_atomic_commit_lab::atomic_commit::{Commit, CommitProtocol};
 use synod_lab_checks::{config, run, size};
 use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Step, Violation, What};
 use synod_simulator::{Action, Fault, Moment, Scenario, Who};
+use synod_tests_child::short_or_long;
 
 const DOWN: NodeId = NodeId(3);
 const SECOND: Duration = Duration::from_secs(1);
@@ -27,14 +28,15 @@ impl<N: Node> Observer<N> for Sent {
 }
 
 fn costs_the_same_at_the_end<P: CommitProtocol>() {
+    let spans = short_or_long(2, 6);
     let crash = Action::new(Fault::Crash, SECOND * 60..SECOND * 60).who(Who::Node(DOWN));
     let scenario = Scenario::new("one is down").at(Moment::After(SECOND), [crash]);
-    let mut config = config::<Commit<P>>(7, &size(5, 1_000_000, 61), &[]).with_scenario(scenario);
+    let mut config = config::<Commit<P>>(7, &size(5, 1_000_000, 10 * spans + 1), &[]).with_scenario(scenario);
     config.client.think = Duration::ZERO..Duration::from_millis(20);
     let mut sent = Sent::default();
     assert_eq!(run::<Commit<P>>(&config, &mut sent).violation, None);
     let Sent(sent) = sent;
-    assert!(sent[0] > 1_000 && sent[5] < sent[0] * 5 / 4, "{}: {sent:?}", P::NAME);
+    assert!(sent[0] > 1_000 && sent[spans as usize - 1] < sent[0] * 5 / 4, "{}: {sent:?}", P::NAME);
 }
 
 #[test]
