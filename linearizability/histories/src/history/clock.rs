@@ -1,6 +1,6 @@
 //! Whether the clock that recorded a history was too coarse to tell what came first.
 use super::Packed;
-use crate::{History, Verdict, sort};
+use crate::{History, Verdict};
 
 /// What to do about it.
 const REMEDY: &str = "log microseconds or nanoseconds, not whole seconds or milliseconds";
@@ -46,7 +46,7 @@ impl History {
     fn sharing_times(&self, instant: bool) -> usize {
         let answered = self.operations.iter().filter(|operation| !operation.is_open());
         let mut ends = answered.map(|end| (end.key, end.returned, end.client)).collect::<Vec<_>>();
-        sort::by(&mut ends, Ord::cmp);
+        ends.sort_unstable();
         let counts = |operation: &&Packed| {
             let Packed { key, call, returned, client, .. } = **operation;
             let first = ends.partition_point(|&(other, at, _)| (other, at) < (key, call));
