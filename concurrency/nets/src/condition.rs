@@ -13,6 +13,10 @@ impl Condition {
     /// # Errors
     /// The text names no place of this net, or compares with something other than a whole number.
     pub fn parse(net: &Net, text: &str) -> Result<Condition, String> {
+        // Process miners give places names with commas and other signs in them.
+        if let Some(place) = net.places.iter().position(|place| place.name == text.trim()) {
+            return Ok(Condition(vec![(vec![place], 1..=u64::MAX)]));
+        }
         let mut comparisons = Vec::new();
         for part in text.split(',') {
             let (sum, rest) = part.split_at(part.find(['<', '=', '>', '!']).unwrap_or(part.len()));

@@ -46,6 +46,12 @@ impl Net {
             return Err(error(second, "the file has a second net; give each net a file of its own".into()));
         }
         let kind = attribute(net, "type")?;
+        if kind == "P/T net" {
+            return Err(error(
+                net,
+                "this is PIPE's own format, which is not supported; export standard PNML".into(),
+            ));
+        }
         let kind = kind.trim_end_matches('/').rsplit('/').next().unwrap_or(kind);
         if !TYPES.contains(&kind) {
             return Err(refusal(net, kind, &format!("the net type `{kind}`")));
@@ -119,6 +125,9 @@ impl<'a> Reader<'a> {
                 "page" => self.page(node)?,
                 "arc" => self.arcs.push(node),
                 "place" | "transition" | "referencePlace" | "referenceTransition" => self.node(node)?,
+                "net" => {
+                    return Err(error(node, "subprocesses are not supported; export one flat net".into()));
+                }
                 other if IGNORED.contains(&other) => {}
                 other => return Err(refusal(node, other, &format!("<{other}>"))),
             }

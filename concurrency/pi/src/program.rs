@@ -91,8 +91,40 @@ impl Program {
         closed.max_by_key(|agent| agent.body).map(|agent| &*agent.name)
     }
 
+    /// Describes what a reader of textbooks would take for another process: a channel named `tau`, and a restriction of a name that an
+    /// agent below it uses as a constant.
+    pub fn warnings(&self, processes: &[Process]) -> Vec<String> {
+        let has =
+            |constants: &[u32], name: &str| constants.iter().any(|it| self.globals[*it as usize] == name);
+        let (is_reached, constants) = self.reached(processes);
+        let mut warnings = Vec::new();
+        if has(&constants, "tau") {
+            warnings.push("`tau` is an ordinary channel here; a silent move is written `t`".to_owned());
+        }
+        let restrictions =
+            self.nodes.iter().zip(is_reached).filter_map(|(node, is_reached)| match &node.term {
+                Term::New { binders, next } if is_reached => Some((&binders.names, *next)),
+                _ => None,
+            });
+        let names = restrictions.flat_map(|(names, next)| names.iter().map(move |name| (name, next)));
+        // Each look below a restriction may walk the whole program, so their number is bounded.
+        let mut suspects = names.filter(|(name, _)| has(&constants, name)).take(100);
+        if let Some((name, _)) = suspects.find(|(name, next)| has(&self.globals_of(&[Process(*next)]), name))
+        {
+            warnings.push(format!(
+                "(^{name}) does not bind the constant `{name}` in the agents that it calls; pass the name to them as a parameter"
+            ));
+        }
+        warnings
+    }
+
     /// The free names of these processes, and of the agents that they call.
     pub(crate) fn globals_of(&self, processes: &[Process]) -> Vec<u32> {
+        self.reached(processes).1
+    }
+
+    /// Says for each node whether these processes can reach it, and returns their free names.
+    fn reached(&self, processes: &[Process]) -> (Vec<bool>, Vec<u32>) {
         let (mut is_seen, mut is_used) = (vec![false; self.nodes.len()], vec![false; self.globals.len()]);
         let mut open: Vec<_> = processes.iter().map(|process| process.0).collect();
         while let Some(node) = open.pop() {
@@ -110,6 +142,6 @@ impl Program {
                 }
             }
         }
-        (0..).zip(is_used).filter_map(|(name, is_used)| is_used.then_some(name)).collect()
+        (is_seen, (0..).zip(is_used).filter_map(|(name, is_used)| is_used.then_some(name)).collect())
     }
 }

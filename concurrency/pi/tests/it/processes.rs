@@ -114,3 +114,16 @@ fn mistakes_have_their_place() {
         );
     }
 }
+
+#[test]
+fn a_restriction_that_misses_a_constant_and_a_channel_named_tau_get_a_warning() {
+    let mut program = synod_concurrency_pi::Program::parse("agent P = 'a.P  agent Q(a) = 'a.Q<a>").unwrap();
+    for (text, warning) in [("(^a)P", "(^a) does not bind"), ("tau.P", "`tau` is"), ("P | (^a)Q<a>", "")] {
+        let process = program.process(text).unwrap();
+        let warnings = program.warnings(&[process]).concat();
+        assert!(
+            warnings.starts_with(warning) && warnings.is_empty() == warning.is_empty(),
+            "{text}: {warnings}"
+        );
+    }
+}

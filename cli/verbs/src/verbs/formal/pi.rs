@@ -77,6 +77,10 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
         .or(args.weak.as_ref())
         .map(|other| read(other).map(|read| (other, read)))
         .transpose()?;
+    let processes: Vec<Process> = [process].into_iter().chain(other.map(|(_, other)| other)).collect();
+    for warning in program.warnings(&processes) {
+        anstream::eprintln!("warning: {warning}");
+    }
     let mut watch = Watch::new(&args.limits);
     let mut report =
         Report::new(&other.map_or(name.clone(), |(other, _)| format!("left   {name}\nright  {other}")));
