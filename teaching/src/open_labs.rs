@@ -26,14 +26,16 @@ pub(crate) const MARK: &str = "lab.txt";
 /// Writes a student's project: the handout, a node that only answers `init`, and the library.
 pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: &Path) -> Result<String> {
     let handout = checkout.read(&format!("{FOLDER}/{}/handout.md", lab.name))?;
-    let row = |part: &Part| format!("| `{}` | {} | {} |\n", part.name, part.points, part.holds);
+    let row = |part: &Part| {
+        format!("| `{}` | {} | {} | {} |\n", part.name, part.points, part.holds, part.needs.join(", "))
+    };
     let parts: String = lab.parts.iter().map(row).collect();
     let manifest = checkout.root().join("Cargo.toml");
     let command = format!("cargo run --quiet --manifest-path {} -p synod-teaching --", manifest.display());
     let how = checkout.read(&format!("{FOLDER}/empty/README.md.in"))?.replace("COMMAND", "synod lab");
     let readme = format!(
-        "# {}\n\n{handout}\n## Parts\n\nAll times are virtual. A part gives all of its points or none, and counts only if the first one holds.\n\n\
-         | part | points | holds if |\n|---|--:|---|\n{parts}\n{how}\nIf `synod` is not installed, use this in place of `synod lab`:\n\n    {command}\n",
+        "# {}\n\n{handout}\n## Parts\n\nAll times are virtual. A part gives all of its points or none, and counts only if those that it needs hold.\n\n\
+         | part | points | holds if | needs |\n|---|--:|---|---|\n{parts}\n{how}\nIf `synod` is not installed, use this in place of `synod lab`:\n\n    {command}\n",
         lab.title
     );
     let mut sources = language.empty(checkout)?;

@@ -54,7 +54,7 @@ enum Verb {
     },
     /// Give a hint for a part
     Hint {
-        /// The part [default: the one that failed last, or else the first]
+        /// The part, or a project's directory [default: the one that failed last, or else the first]
         part: Option<String>,
         /// 1 asks a question, 2 says where to look, 3 is nearly the answer
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = value_parser!(u8).range(1..=3))]
@@ -287,10 +287,15 @@ fn status(checkout: &Checkout, folder: &Path, print: &mut dyn FnMut(&str) -> Res
 }
 
 fn hint(checkout: &Checkout, lab: Option<&str>, part: Option<String>, level: u8) -> Result<String> {
+    // `status` takes a project's folder in this place, so people type one here too.
+    let (folder, part) = match part {
+        Some(folder) if claimed_lab(Path::new(&folder)).is_some() => (folder, None),
+        part => (".".to_owned(), part),
+    };
     let (lab, failed_last) = match lab {
         Some(name) => (checkout.lab(name)?, None),
         None => {
-            let (lab, folder) = project_around(checkout, Path::new("."))?;
+            let (lab, folder) = project_around(checkout, Path::new(&folder))?;
             (lab, fs::read_to_string(folder.join("synod-failures/last")).ok())
         }
     };

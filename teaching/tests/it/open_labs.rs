@@ -18,7 +18,7 @@ fn each_language_gets_an_empty_node_with_its_library_and_no_solution() {
         assert!(!project.join("raft.py").exists());
         let readme = fs::read_to_string(project.join("README.md")).unwrap();
         assert!(readme.contains("| `partitions` | 20 | the store is linearizable"), "{readme}");
-        assert!(lab(&project, "hint").1.starts_with("serves holds if"));
+        assert!(lab(&here, &format!("hint {language}")).1.starts_with("serves holds if"));
     }
 }
 

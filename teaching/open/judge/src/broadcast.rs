@@ -18,7 +18,9 @@ pub(crate) const PARTS: Parts = &[
 ];
 
 fn test(trial: &Trial, nodes: usize, seconds: u64, rate: f64, nth: u64) -> Test {
-    trial.test(Name::Broadcast.with(Options::default()), nodes, seconds, rate, nth)
+    let mut test = trial.test(Name::Broadcast.with(Options::default()), nodes, seconds, rate, nth);
+    test.clients = nodes;
+    test
 }
 
 fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
@@ -50,7 +52,7 @@ fn crashes(trial: &Trial) -> Result {
 
 fn efficient(trial: &Trial) -> Result {
     let mut test = test(trial, 25, 10, 100.0, 0);
-    (test.latency, test.clients) = (Duration::from_millis(100), 25);
+    test.latency = Duration::from_millis(100);
     trial.play(&test, &Plan::draw(&test), &|judged| {
         answers(judged, &|_| true)?;
         traffic(judged, 12.0, 1500.0)?;

@@ -53,13 +53,25 @@ impl Trial {
                 Ok(()) => return Ok(()),
                 Err(why) => why,
             },
-            _ => shrunk.as_ref().map_or_else(|| judged.explain(test), |it| it.story() + &it.explain(test)),
+            _ => {
+                shrunk.as_ref().map_or_else(|| judged.explain(test), |it| it.explain(test) + &short_story(it))
+            }
         };
         let folder =
             self.folder.as_ref().map(|it| if shrunk.is_some() { it.join("shrunk") } else { it.clone() });
         let files = folder
             .map(|folder| format!("\nThe film, the history and the nodes' logs are in {}", folder.display()));
         Err(format!("{}{}", why.trim_end(), files.unwrap_or_default()))
+    }
+}
+
+/// Lists a shrunk run, unless it is too long to read.
+fn short_story(shrunk: &Judged) -> String {
+    let story = shrunk.story();
+    if story.lines().count() > 25 {
+        String::new()
+    } else {
+        format!("The whole run, after shrinking:\n{story}")
     }
 }
 
