@@ -228,10 +228,10 @@ fn programs_know_their_task() {
     ] {
         assert!(output.lines().any(|it| it.trim_end() == line), "{line}: {output}");
     }
-    assert!(
-        output.contains("mapreduce_task_attempt_id=attempt_local") && !output.contains("SYNOD"),
-        "{output}"
-    );
+    assert!(output.contains("mapreduce_task_attempt_id=attempt_local"), "{output}");
+    // The caller's own settings, such as CI's, are inherited. A worker must add none of Synod's.
+    let mut names = output.lines().filter_map(|line| Some(line.split_once('=')?.0));
+    assert_eq!(names.find(|name| name.starts_with("SYNOD") && std::env::var_os(name).is_none()), None);
 }
 
 #[test]
