@@ -111,6 +111,8 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
     let progress = |what: &str| {
         if shows_progress {
             let _ = write!(stderr(), "\r\x1b[K{what}");
+        } else if what.ends_with('\n') {
+            let _ = write!(stderr(), "{what}");
         }
     };
     let mut worst = Verdict::Valid;

@@ -41,6 +41,8 @@ pub struct Run {
     pub length: Duration,
     /// The items of the plan that were carried out, with the clients that made the requests.
     pub played: Vec<Planned>,
+    /// For each played request, its place in `played` and the index of its first call.
+    pub(crate) first_calls: Vec<(usize, usize)>,
     /// The faults and their ends, in words.
     pub faults: Vec<(Duration, String)>,
     /// The first reply that no client was waiting for, and how many there were.

@@ -7,7 +7,9 @@ use std::{
 
 use synod_lab_programs::{Stopped, traced};
 
-use crate::{Fault, Findings, Mode, Plan, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink};
+use crate::{
+    Fault, Findings, Mode, Plan, Planned, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink,
+};
 
 /// A run with its verdict.
 #[derive(Debug)]
@@ -64,6 +66,18 @@ impl Judged {
         }
     }
 
+    /// Returns the faults, and the requests that the checker names. These often fail by themselves, which saves most of the shrinking.
+    fn suspects(&self, failure: &str) -> Vec<Planned> {
+        let finding = self.findings.violations.iter().find(|finding| finding.kind == failure);
+        let is_named =
+            |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
+        let named: Vec<usize> = self.run.first_calls.iter().filter(is_named).map(|(item, _)| *item).collect();
+        let is_kept = |(place, item): &(usize, &Planned)| {
+            named.contains(place) || matches!(item.action, Action::Fault(..))
+        };
+        self.run.played.iter().enumerate().filter(is_kept).map(|(_, item)| item.clone()).collect()
+    }
+
     fn fails_with(&self, failure: &str) -> bool {
         self.failure().as_deref() == Some(failure)
             || self.findings.violations.iter().any(|it| it.kind == failure)
@@ -71,7 +85,7 @@ impl Judged {
 }
 
 impl Test {
-    /// Runs the plan in the test's mode, or in the best one that works. `progress` gets a line about what is being done. With a
+    /// Runs the plan in the test's mode, or in the best one that works. `progress` gets a line about what is being done, which ends with a line break if it should stay in view. With a
     /// `folder`, the history, the nodes' logs, a film and spans are written there.
     ///
     /// The executable must call [`traced::launch_if_asked`] first in `main`.
@@ -166,7 +180,11 @@ impl Test {
             let (verdict, findings) = self.judge(&run);
             Judged { plan: plan.clone(), run, verdict, findings, stderr: Vec::new() }
         };
-        progress("running the failing seed again");
+        // The verdict must not be lost if the user interrupts the shrinking.
+        if let Some(folder) = &report.folder {
+            files::create(folder, files::RESULTS, &|out| writeln!(out, "{:#}", report.json(self)))?;
+        }
+        progress(&format!("the test failed ({failure}); running the seed again, and shrinking it\n"));
         let second = again(&report.first.plan);
         report.repeated = Some(match second.fails_with(&failure) {
             true if second.run.digest == report.first.run.digest => Repeated::Exactly,
@@ -176,7 +194,13 @@ impl Test {
         if report.repeated == Some(Repeated::No) || self.shrink_for.is_zero() {
             return Ok(());
         }
-        let (began, played) = (Instant::now(), Plan { items: second.run.played, end: report.first.plan.end });
+        let (began, end) = (Instant::now(), report.first.plan.end);
+        let suspects = Plan { items: second.suspects(&failure), end };
+        let played = if again(&suspects).fails_with(&failure) {
+            suspects
+        } else {
+            Plan { items: second.run.played, end }
+        };
         let (mut least, mut is_over) = (played.items.len(), false);
         let plan = shrink(played, &mut |plan| {
             progress(&format!("shrinking: {least} requests and faults are left"));
@@ -191,7 +215,7 @@ impl Test {
                 shrunk
                     .findings
                     .notes
-                    .push("shrinking stopped at its time limit; raise --shrink-seconds".into());
+                    .push("shrinking stopped at its time limit, so a smaller run may fail too".into());
             }
             report.shrunk = Some(shrunk).filter(|shrunk| shrunk.fails_with(&failure));
         }

@@ -117,11 +117,15 @@ fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
     let name = program.display();
     let remedy = match why {
         Stopped::NotStarted(error) => match error.kind() {
+            _ if program.is_dir() => format!("; {name} is a folder"),
+            ErrorKind::NotFound if !program.exists() && name.to_string().contains(' ') => {
+                "; --bin takes one file, and its arguments follow `--`, as in `--bin python3 -- node.py`"
+                    .into()
+            }
             ErrorKind::NotFound if program.exists() => format!(
                 "; check the interpreter in the `#!` line of {name}, and that the line ends without a carriage return"
             ),
             ErrorKind::NotFound => format!("; there is no {name}, so check --bin"),
-            ErrorKind::PermissionDenied if program.is_dir() => format!("; {name} is a folder"),
             ErrorKind::PermissionDenied => format!("; run `chmod +x {name}`"),
             _ => format!("; if {name} is a script, begin it with a `#!` line"),
         },

@@ -82,10 +82,7 @@ impl Clients {
             }
         }
         for call in calls.iter().filter(|call| !call.is_final) {
-            match self.kinds.iter_mut().find(|(kind, _)| kind == call.kind()) {
-                Some((_, is_served)) => *is_served |= call.is_served(),
-                None => self.kinds.push((call.kind().into(), call.is_served())),
-            }
+            self.note(call.kind(), call.is_served());
         }
         if self.unknown.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
             let is_whole = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
@@ -93,6 +90,14 @@ impl Clients {
             self.unknown = unread.or(findings.unknown.pop());
         }
         Ok(())
+    }
+
+    /// Notes that a request of this type was made, and whether it was served.
+    pub(super) fn note(&mut self, kind: &str, is_served: bool) {
+        match self.kinds.iter_mut().find(|(known, _)| known == kind) {
+            Some((_, was_served)) => *was_served |= is_served,
+            None => self.kinds.push((kind.into(), is_served)),
+        }
     }
 
     /// Says why all histories together prove too little. A node that refuses every request breaks no safety property.

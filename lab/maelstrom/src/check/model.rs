@@ -190,8 +190,10 @@ impl Node for Local {
     }
 
     fn on_request(&mut self, from: Caller, body: &Id, out: &mut Effects<Local>) {
-        with_check(|Check { steps, .. }| {
+        with_check(|Check { steps, clients, .. }| {
             let body = steps.value(*body);
+            // The search prunes a request that the node ignores, so no history would show it.
+            clients.note(body["type"].as_str().unwrap_or_default(), false);
             let message = request(steps, from.client.0, from.number, body);
             self.handle(steps, message, None, out);
         });

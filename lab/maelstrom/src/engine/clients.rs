@@ -90,6 +90,7 @@ impl Engine<'_> {
         let (nodes, clients) = (self.test.nodes.len(), self.test.clients);
         let mut all = (0..clients).map(|step| (preferred + step) % clients);
         let Some(client) = all.find(|client| self.clients[nodes + client].is_free()) else { return };
+        self.run.first_calls.push((self.run.played.len(), self.run.calls.len()));
         self.run.played.push(Planned { at, action: Action::Request(client, operation.clone()) });
         let request = self.clients[nodes + client].session.request(operation);
         self.call(nodes + client, request);

@@ -159,7 +159,7 @@ impl Engine<'_> {
         let read = lines.iter().try_for_each(|line| {
             self.digest.write_u64(self.now.as_nanos() as u64);
             self.digest.write(line.as_bytes());
-            messages.extend(self.read(line)?);
+            messages.extend(self.read(node, line)?);
             Ok(())
         });
         if input.is_some() || !messages.is_empty() {
@@ -168,7 +168,7 @@ impl Engine<'_> {
         read.map_err(|why| self.broken(node, why))
     }
 
-    fn read(&mut self, line: &str) -> Result<Option<(End, Message)>, Stopped> {
+    fn read(&mut self, node: usize, line: &str) -> Result<Option<(End, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
         let load = self.load();
         (load.messages, load.bytes) = (load.messages + 1, load.bytes + line.len());
@@ -188,6 +188,11 @@ impl Engine<'_> {
             return Ok(None);
         }
         let message = Message::read(line).map_err(bad)?;
+        // A node may pass a request on in its client's name, but passing it to itself would never end.
+        let name = &self.test.nodes[node];
+        if message.dest == *name && message.src != *name && Head::of(&message.body).kind == "init" {
+            return Err(bad("repeats its own input (stdout takes only messages, so log to stderr)".into()));
+        }
         let unknown = |field| bad(format!("has a `{field}` that is no node, client or service of this test"));
         self.end(&message.src).ok_or_else(|| unknown("src"))?;
         Ok(Some((self.end(&message.dest).ok_or_else(|| unknown("dest"))?, message)))
