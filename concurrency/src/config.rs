@@ -13,7 +13,7 @@ pub enum Strategy {
     OneForOne,
     /// All children, because they depend on each other.
     OneForAll,
-    /// That child and the later ones, because each depends on those before it.
+    /// The failed child and the later ones restart, because each depends on those before it.
     RestForOne,
 }
 

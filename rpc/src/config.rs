@@ -66,7 +66,7 @@ pub struct Config {
     pub rate_limit: Option<u32>,
 }
 
-/// What earns a retry budget its tokens. See the constructors of [`Budget`].
+/// The way in which a retry budget earns tokens. See the constructors of [`Budget`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Earning {

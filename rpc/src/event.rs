@@ -1,4 +1,4 @@
-//! What callers and servers report to observers.
+//! The events that callers and servers report to observers.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Event, NodeId};
 use synod_rpc_policies::Circuit;

@@ -1,4 +1,4 @@
-//! What clients ask, and what callers and callees send each other.
+//! The requests of clients, and the messages between callers and callees.
 use core::time::Duration;
 
 use serde::{Deserialize, Serialize};

@@ -74,7 +74,7 @@ impl Tree {
     /// Sets the value of a key, as a batch of its own.
     ///
     /// # Errors
-    /// Those of [`write`](Tree::write).
+    /// See [`write`](Tree::write).
     pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
         self.write(Batch::new().put(key, value))
     }
@@ -82,7 +82,7 @@ impl Tree {
     /// Removes a key, as a batch of its own.
     ///
     /// # Errors
-    /// Those of [`write`](Tree::write).
+    /// See [`write`](Tree::write).
     pub fn delete(&mut self, key: impl AsRef<[u8]>) -> Result<(), Error> {
         self.write(Batch::new().delete(key))
     }
@@ -157,7 +157,7 @@ impl Tree {
     /// Returns the value that a key had when the snapshot was taken.
     ///
     /// # Errors
-    /// Those of [`get`](Tree::get), or the snapshot is another tree's.
+    /// A table cannot be read, as for [`get`](Tree::get), or the snapshot is another tree's.
     pub fn get_at(&self, snapshot: &Snapshot, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
         self.lookup(key.as_ref(), self.end_of(snapshot)?)
     }
@@ -178,7 +178,7 @@ impl Tree {
     /// Writes the memtables to tables. That also makes all earlier writes durable.
     ///
     /// # Errors
-    /// Those of [`work`](Tree::work).
+    /// See [`work`](Tree::work).
     pub fn flush(&mut self) -> Result<(), Error> {
         self.change(|tree| {
             tree.flush_sealed()?;
@@ -192,7 +192,7 @@ impl Tree {
     /// Flushes, and merges all tables into one run. That frees the space of every version that no reader can see.
     ///
     /// # Errors
-    /// Those of [`work`](Tree::work).
+    /// See [`work`](Tree::work).
     pub fn compact(&mut self) -> Result<(), Error> {
         self.flush()?;
         self.change(|tree| tree.run(tree.levels.full_job()).map(drop))

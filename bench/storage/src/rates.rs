@@ -1,4 +1,4 @@
-//! The same puts, gets and scans on Synod's tree and on fjall.
+//! Runs equal puts, gets and scans on Synod's tree and on fjall.
 use std::{path::Path, thread, time::Duration};
 
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};

@@ -1,7 +1,7 @@
 //! The questions about a net's behaviour, and which method answers each.
 use crate::{Condition, GoesOn, Net, coverability, liveness, search};
 
-/// What is known about a net. Every verdict is exact, and one that the work did not reach is `None` or `Unknown`.
+/// The results of analysing a net. Every verdict is exact, and one that the work did not reach is `None` or `Unknown`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Analysis {
     pub end: End,

@@ -168,7 +168,7 @@ func (n *Node) wait(id int64, delay time.Duration, then callback) {
 func timerOf(id int64) string { return fmt.Sprint("#", id) }
 
 // SetTimer calls the handler of [OnTimer] once, after a random delay from least to most.
-// It replaces a timer of the same name.
+// The timer replaces one of the same name.
 func (n *Node) SetTimer(name string, least, most time.Duration) {
 	if least < 0 || most < least {
 		panic(fmt.Sprintf("the timer %s needs 0 <= least <= most, not %v and %v", name, least, most))

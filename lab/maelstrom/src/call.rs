@@ -1,4 +1,4 @@
-//! What clients saw.
+//! The clients' calls and their outcomes.
 use std::{fmt, sync::Arc, time::Duration};
 
 use serde_json::Value;

@@ -74,7 +74,7 @@ pub struct Traffic {
 pub struct Broken {
     /// The index of the node.
     pub node: usize,
-    /// What the node did.
+    /// The way in which the node failed.
     pub why: Stopped,
     /// The line that the node was handed last.
     pub input: Option<String>,

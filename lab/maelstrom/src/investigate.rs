@@ -16,7 +16,7 @@ use crate::{
 pub struct Judged {
     /// The plan that was played.
     pub plan: Plan,
-    /// What happened.
+    /// The run of the plan.
     pub run: Run,
     /// The verdict.
     pub verdict: Verdict,
@@ -26,7 +26,7 @@ pub struct Judged {
     pub stderr: Vec<String>,
 }
 
-/// What happened when a failing seed ran a second time.
+/// The result of running a failing seed a second time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repeated {
     /// The nodes printed the same bytes at the same times.

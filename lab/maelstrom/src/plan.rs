@@ -28,7 +28,7 @@ pub struct Planned {
     pub action: Action,
 }
 
-/// What a plan can do.
+/// A request or a fault of a plan.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {

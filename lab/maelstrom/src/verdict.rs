@@ -1,4 +1,4 @@
-//! What checkers find, and the checks that all workloads share.
+//! The findings of checkers, and the checks that all workloads share.
 use std::time::Duration;
 
 use serde_json::{Map, Value};

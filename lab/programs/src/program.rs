@@ -1,4 +1,4 @@
-//! What all drivers share.
+//! The types that all drivers share.
 use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
 /// A program that prints more lines than this in one step floods its output.
@@ -34,7 +34,7 @@ pub trait Program {
     fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped>;
 }
 
-/// What a program did in one step.
+/// The output of one step of a program.
 #[derive(Debug, Default)]
 pub struct Output {
     /// The whole lines that it printed, without their line ends. Bytes that are not UTF-8 are replaced.

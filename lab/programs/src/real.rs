@@ -14,7 +14,7 @@ use crate::{Launch, MOST_BYTES, Stopped};
 const MOST_LOGGED: u64 = 256 << 20;
 const TAIL: usize = 8192;
 
-/// What a process did on stdout.
+/// An event on the stdout of a process.
 #[derive(Debug)]
 pub enum Printed {
     /// The process printed this line.

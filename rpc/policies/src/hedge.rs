@@ -15,7 +15,7 @@ pub struct Hedge {
     under_way: u32,
 }
 
-/// What the caller does next.
+/// The caller's next action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[must_use]
 pub enum Next {

@@ -14,7 +14,7 @@ pub struct WindowBudget {
     costs: i64,
     /// The length of a slot, in nanoseconds.
     step: u64,
-    /// What was earned less what was spent, in each past slot.
+    /// The tokens earned minus those spent, in each past slot.
     slots: [i64; SLOTS],
     /// The slot that `current` will replace.
     oldest: usize,

@@ -1,4 +1,4 @@
-//! What differs between the languages of an open lab: the empty node, its library, and how it is built.
+//! The empty node, the library and the build of each language of an open lab.
 use std::{
     ffi::OsString,
     path::{Path, PathBuf},

@@ -36,7 +36,7 @@ pub(super) enum Sent {
     Reply { client: u32, call: u64, body: Id },
 }
 
-/// What a step does.
+/// The outcome of a step.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Outcome {
     pub(super) state: Id,

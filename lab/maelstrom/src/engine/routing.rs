@@ -52,7 +52,7 @@ impl Packet {
     }
 }
 
-/// What the nodes have done in the current second.
+/// The nodes' messages and timers in the current second.
 #[derive(Default)]
 pub(super) struct Load {
     second: u64,

@@ -26,7 +26,7 @@ pub struct Session {
     has_greeted: bool,
 }
 
-/// What a program printed for one input.
+/// The lines that a program printed for one input.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Step {
     /// The lines that are not addressed to `synod`.

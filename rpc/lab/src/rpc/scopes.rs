@@ -1,4 +1,4 @@
-//! What the model checker explores of remote calls. It has no clock, so no scope has deadlines or a rate limit.
+//! The model-checking scopes of remote calls. The checker has no clock, so no scope has deadlines or a rate limit.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};

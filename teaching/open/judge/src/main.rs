@@ -1,7 +1,7 @@
 //! The judge of the open labs, which `synod lab` builds and starts: `open-judge LAB PART PROGRAM [ARGUMENT…]`.
 //!
-//! It reads a line with the first seed from stdin, so that no submission sees a secret seed. For a student, a second line names a
-//! folder: then a failure is shrunk, and its files are kept there. It prints the feedback as a JSON string, or null if the part holds.
+//! The judge reads a line with the first seed from stdin, so that no submission sees a secret seed. For a student, a second line names a
+//! folder: then a failure is shrunk, and its files are kept there. The judge prints the feedback as a JSON string, or null if the part holds.
 mod broadcast;
 mod raft;
 mod shards;

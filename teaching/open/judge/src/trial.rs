@@ -1,4 +1,4 @@
-//! What the parts of all labs share: running a plan, and limits on its figures.
+//! Runs a plan for a part, and checks limits on its figures.
 use std::{ffi::OsString, ops::Range, path::PathBuf, rc::Rc, time::Duration};
 
 use synod_lab_maelstrom::{
