@@ -18,8 +18,8 @@ const LEADERS: [&str; 6] = ["leader", "primary", "master", "coordinator", "head"
 /// Parts of the names of roles that lead to another one.
 const ON_THE_WAY: [&str; 6] = ["candidate", "prepar", "propos", "elect", "recover", "joining"];
 
-/// What a message, timer, request or event is called: its `type`, or the first name of a variant in it, which begins with a capital. A message whose
-/// variants are renamed has them in its `body`, or is nothing but the variant.
+/// Returns the name of a message, timer, request or event: its `type`, or the first name of a variant in it, which begins with a
+/// capital. A message whose variants are renamed has them in its `body`, or is nothing but the variant.
 pub fn kind(value: &Value) -> Option<&str> {
     value["type"].as_str().or_else(|| capital(value)).or_else(|| match value {
         Value::String(name) => Some(name.as_str()),

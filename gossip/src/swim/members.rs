@@ -18,7 +18,7 @@ pub enum State {
     Left,
 }
 
-/// What one member believes about another. The greater status wins, and the incarnation counts first.
+/// One member's belief about another. The greater status wins, and the incarnation counts first.
 ///
 /// Deviation: in the paper, `Confirm` overrides every incarnation, and a process returns under a new name. Here a higher incarnation
 /// overrides it, so that a node can return under its own.

@@ -17,7 +17,7 @@ pub const PREFIX: &str = "liars.";
 /// The key of the draws for liars. `draw.rs` has the other keys.
 const LIARS: u64 = 1_054;
 
-/// What the lab must know of an algorithm to draw its liars.
+/// The facts about an algorithm from which the lab draws its liars.
 #[derive(Clone, Copy, Debug)]
 pub struct Traits {
     byzantine: fn(u32) -> Byzantine,

@@ -28,7 +28,7 @@ pub const MOST_SEEDS: u64 = 10_000;
 /// The columns of every algorithm. `bytes` is measured only if it is asked for, because it encodes every message.
 pub const COLUMNS: [&str; 6] = ["calls", "calls_per_s", "p50_ms", "p99_ms", "messages", "bytes"];
 
-/// What is to be measured.
+/// The description of a measurement.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The setting and its values.

@@ -183,7 +183,7 @@ impl<N: Node> Promise<N> {
         Ok(anomalies::judge(&history, self.property(), self.1, steps))
     }
 
-    /// What clients saw, without the calls that no node ever got. If anomalies are [expected](Self::expecting), the history is judged
+    /// Returns the clients' history, without the calls that no node got. If anomalies are [expected](Self::expecting), the history is judged
     /// at once, and is a [`History::Own`].
     ///
     /// # Errors

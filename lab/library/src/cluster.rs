@@ -48,7 +48,7 @@ pub struct Cluster {
 type BootFn = dyn Fn(&Boot) -> Guest + Send + Sync;
 type LabelFn = dyn Fn(&[u8]) -> String + Send + Sync;
 
-/// What is tested.
+/// These methods describe the library under test.
 impl Cluster {
     /// Tests a replicated log. `boot` starts one life of one node.
     pub fn log<L: Log>(name: &'static str, boot: impl Fn(&Boot) -> L + Send + Sync + 'static) -> Cluster {
@@ -162,7 +162,7 @@ impl Cluster {
     }
 }
 
-/// How it is tested.
+/// These methods configure and run the sweep.
 impl Cluster {
     /// Runs all seeds even after a failure, and counts the failures by property and place, as `SYNOD_KEEP_GOING=1` does.
     pub fn keep_going(self) -> Cluster {

@@ -16,7 +16,7 @@ pub(crate) const SEED: &str = "seed";
 pub(crate) const BATCH_INPUTS: &str = "batch_inputs";
 pub(crate) const TCP: &str = "tcp";
 
-/// What a node of the library boots from. An adapter may keep a clone.
+/// The identity, settings and disk with which a node of the library boots. An adapter may keep a clone.
 #[derive(Clone, Debug)]
 pub struct Boot {
     /// The number of this node, from 1 to `nodes`.

@@ -19,7 +19,7 @@ use crate::{
 
 /// This number of calls may wait at one node. It has as many sessions for clients without one, and gives them out in turn.
 pub(super) const MOST_CALLS: usize = 1_024;
-pub(super) const PATIENCE: Duration = Duration::from_secs(10);
+pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// A node admits every call while fewer wait. Its estimate of the wait may be wrong, and these calls correct it.
 const LEAST_CALLS: usize = 32;
 /// An answer that comes after its client has given up shows that `LEAST_CALLS` are too many. The node then starts from this number,
@@ -117,8 +117,8 @@ impl Calls {
         reply: Reply,
         now: Instant,
     ) -> Option<Caller> {
-        let left =
-            deadline.map_or(PATIENCE, |deadline| deadline.saturating_duration_since(now).min(PATIENCE));
+        let left = deadline
+            .map_or(CALL_TIMEOUT, |deadline| deadline.saturating_duration_since(now).min(CALL_TIMEOUT));
         if left.is_zero() || reply.is_closed() {
             self.expired += 1;
             let _ = reply.send(Err(Reason::NoAnswer.status("the call's deadline passed in the queue", [])));
@@ -206,9 +206,9 @@ impl Calls {
 
     /// Ends the calls that took too long, and those whose clients have gone.
     pub(super) fn expire(&mut self, now: Instant) {
-        self.backlog.forget(PATIENCE, now);
+        self.backlog.forget(CALL_TIMEOUT, now);
         for (caller, (_, reply)) in
-            self.waiting.extract_if(|_, (since, reply)| now - *since > PATIENCE || reply.is_closed())
+            self.waiting.extract_if(|_, (since, reply)| now - *since > CALL_TIMEOUT || reply.is_closed())
         {
             let _ = reply.send(Ok((session_of(caller), None)));
         }

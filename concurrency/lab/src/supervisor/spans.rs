@@ -8,7 +8,7 @@ use super::{words, workload};
 
 #[derive(Debug, Default)]
 pub(super) struct Restarts {
-    /// By the number of the node.
+    /// The traces of each node, indexed by its number.
     places: Vec<Stories>,
     count: u64,
     /// The direction of the last message. An exit signal asks for something only if it goes to a child.

@@ -1,4 +1,4 @@
-//! What an algorithm says about liars, and how its invariants are kept from seeing them.
+//! Describes an algorithm's Byzantine faults, and hides the liars from its invariants.
 use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Step, Violation};
 
 /// The Byzantine faults that an algorithm tolerates. By default, it tolerates none.

@@ -23,7 +23,7 @@ pub struct Sample {
     pub messages: u64,
     /// The length of these messages as JSON; 0 if it was not asked for.
     pub bytes: u64,
-    /// What the algorithm's [`Meter`] reported.
+    /// The readings of the algorithm's [`Meter`].
     pub readings: Readings,
 }
 

@@ -40,7 +40,7 @@ impl Test {
         Test::new(thread::current().name().unwrap_or("main"), package.join(FOLDER))
     }
 
-    /// The same test with another folder for its failures.
+    /// Returns this test with another folder for its failures.
     #[must_use]
     pub fn keeping_in(self, folder: PathBuf) -> Test {
         Test { folder, ..self }

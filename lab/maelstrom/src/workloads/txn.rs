@@ -80,7 +80,7 @@ impl Workload for Txn {
                         anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(SHOWN)]);
                     findings.violate(&kind, shown, &|| anomaly.map_or_else(|| kinds[0].name(), explain));
                 }
-                // Of lists, all that can be known is always found.
+                // Only the search over registers can give up. For lists, this verdict means that no read showed some appends' order.
                 Verdict::NoAnomalyFound if !self.has_lists => {
                     findings
                         .unknown

@@ -122,9 +122,9 @@ fn answers_in_batches_do_not_mislead_the_estimate() {
 fn calls_that_can_be_answered_in_time_are_not_refused() {
     let mut node = Node::new();
     node.run(5_000, 190, 0, 1_000 * MS);
-    node.run(100, 8_000, 0, PATIENCE);
-    node.run(5_000, 10, 0, PATIENCE);
-    node.run(PACE, 0, 0, PATIENCE);
+    node.run(100, 8_000, 0, CALL_TIMEOUT);
+    node.run(5_000, 10, 0, CALL_TIMEOUT);
+    node.run(PACE, 0, 0, CALL_TIMEOUT);
     assert_eq!((node.calls.refused, node.late, node.in_time), (0, 0, 1_800));
 }
 
@@ -135,7 +135,7 @@ fn a_stall_is_no_overload_until_all_places_are_taken() {
     node.is_stalled = true;
     node.run(3_000, 190, 0, 1_000 * MS);
     assert_eq!(node.calls.refused, 0);
-    node.run(1_500, 2_000, 0, PATIENCE);
+    node.run(1_500, 2_000, 0, CALL_TIMEOUT);
     assert_eq!(node.calls.len(), MOST_CALLS);
     assert!(node.calls.refused > 0);
 }

@@ -21,7 +21,7 @@ use crate::{
     Config,
     client::{CLUSTER, FORWARD, NEVER},
     error::reason,
-    node::calls::{MOST_CALLS, PATIENCE},
+    node::calls::{CALL_TIMEOUT, MOST_CALLS},
     tls::{self, Tls},
 };
 
@@ -64,7 +64,7 @@ impl Forwarder {
             grpc.unary(request, path, ProstCodec::default()).await
         };
         // The leader's own headers describe another HTTP response, so only the content is passed on.
-        let why = match timeout(PATIENCE + 10 * GRACE, call).await {
+        let why = match timeout(CALL_TIMEOUT + 10 * GRACE, call).await {
             Ok(Ok(response)) => return Ok(Ok(Response::new(response.into_inner()))),
             Ok(Err(status)) if status.source().is_none() => {
                 return Ok(Err(Status::with_details(
@@ -97,7 +97,7 @@ fn onward<T>(request: Request<T>, cluster: &str) -> Request<T> {
     let (theirs, extensions, message) = request.into_parts();
     let mut request = Request::new(message);
     if let Some(Deadline(deadline)) = extensions.get() {
-        request.set_timeout(deadline.saturating_duration_since(Instant::now()).min(PATIENCE) + GRACE);
+        request.set_timeout(deadline.saturating_duration_since(Instant::now()).min(CALL_TIMEOUT) + GRACE);
     }
     let ours = request.metadata_mut();
     ours.insert(FORWARD, MetadataValue::from_static(NEVER));
