@@ -6,6 +6,7 @@ pub(crate) enum Chore {
     Help,
     List,
     Ci(Vec<&'static Step>),
+    Api,
     Fix,
     Comparison,
     Synod { verb: String, algorithm: String, arguments: Vec<String> },
@@ -26,6 +27,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Chore
             algorithm: arguments.get(1).cloned().unwrap_or_default(),
             arguments: arguments.iter().skip(2).cloned().collect(),
         }),
+        ["api"] => Ok(Chore::Api),
         ["fix"] => Ok(Chore::Fix),
         ["comparison"] => Ok(Chore::Comparison),
         ["ci"] => Ok(Chore::Ci(STEPS.iter().collect())),
@@ -78,7 +80,9 @@ mod tests {
 
     #[test]
     fn what_is_not_understood_is_refused() {
-        for line in ["", "c", "ci --only", "ci --only fmt,fnt", "ci --skip fnt", "ci now", "fix --ci"] {
+        for line in
+            ["", "c", "ci --only", "ci --only fmt,fnt", "ci --skip fnt", "ci now", "api raft", "fix --ci"]
+        {
             let arguments = line.split(' ').filter(|word| !word.is_empty()).map(str::to_owned);
             assert!(parse(arguments).is_err(), "`{line}` was understood");
         }

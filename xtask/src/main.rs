@@ -27,6 +27,8 @@ Chores:
     --only a,b        these steps only
     --skip a,b        all but these steps
     --list            the steps, and what each of them asks
+  api                 fails if a program written for the last release may no longer compile (needs
+                      cargo-semver-checks; minutes)
   fix                 formats, and applies what clippy can mend by itself
   comparison          measures the algorithms side by side, and writes docs/comparison.md with its plots
   --help              this page
@@ -58,6 +60,10 @@ fn run(chore: Chore) -> Result<ExitCode> {
         Chore::Mutants(arguments) => {
             let program = "--quiet --package synod-xtask --features mutants --bin synod-mutants";
             return command::hand_over(command::cargo_run(program).args(arguments));
+        }
+        Chore::Api => {
+            let program = "--quiet --package synod-xtask --features api --bin synod-api";
+            return command::hand_over(&mut command::cargo_run(program));
         }
         Chore::Fix => fix::run()?,
         Chore::Comparison => {
