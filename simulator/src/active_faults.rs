@@ -3,11 +3,11 @@
 //! Strikes overlap, and they hit nodes that are down. So the beginning of a fault does not switch something on that its
 //! end switches off. Instead, the node remembers until when each fault lasts, and is adjusted to that whenever a fault
 //! begins or ends, and at each boot. A fault is over when its last strike is.
-use synod_protocol::{Node, NodeId, Observer, Time};
+use synod_protocol::{NodeId, Time};
 
 use crate::Fault;
+use crate::engine::{Engine, Event, place};
 use crate::nemesis::FaultSource;
-use crate::simulation::{Event, Simulation, Workload, place};
 use crate::sorted_map::SortedMap;
 
 /// Until when each fault lasts. A crash lasts as long as the node stays down.
@@ -26,7 +26,7 @@ impl ActiveFaults {
     }
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     pub(crate) fn add_fault(&mut self, id: NodeId, fault: Fault, until: Time) {
         self.servers[place(id)].active_faults.add(fault, until);
         self.apply_faults(id);
@@ -49,7 +49,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     pub(crate) fn apply_clock_faults(&mut self, id: NodeId) {
         let is_strobed = self.has_fault(id, Fault::ClockStrobe);
         let server = &mut self.servers[place(id)];
-        if let Some(bound) = N::clock_bound(&self.node_config) {
+        if let Some(bound) = self.clock_bound {
             server.clock.synchronise(id, self.now, bound);
         }
         server.clock.jump(server.clock_jumped);

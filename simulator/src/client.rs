@@ -4,27 +4,28 @@
 //! A call without an answer may still take effect at any later time, so it stays open in the history for ever. As a
 //! client has one call open at a time, it goes on under a new number, with a session of its own, as Jepsen's
 //! clients do.
-use std::borrow::Cow;
 use std::time::Duration;
 
-use synod_protocol::{
-    Answer, Caller, ClientCall, ClientId, Input, Loss, Node, NodeId, Observer, PacketId, Place, Time, What,
-};
+use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Place, Time};
 
 use crate::alarm::Alarm;
+use crate::cluster::{Packet, Response};
 use crate::config::Config;
 use crate::draw::{Draws, Site};
+use crate::engine::{Engine, Event};
 use crate::keyed::Call;
 use crate::network::{End, Lane};
 use crate::phase::Phase;
 use crate::rate::Arrivals;
-use crate::simulation::{Event, Simulation, Workload};
+use crate::stream::Plain;
 
 #[derive(Clone)]
 pub(crate) struct Clients {
     slots: Vec<Client>,
     /// The slot of each client that there ever was, by its id; the id 1 comes first.
     slot_of: Vec<u32>,
+    /// How many calls were begun in all phases.
+    pub(crate) calls: usize,
     /// How many calls were begun and how many ended in the safety phase.
     begun: u64,
     ended: u64,
@@ -52,6 +53,7 @@ struct Client {
 struct OpenCall {
     /// The index in the list of calls.
     call: usize,
+    called: Time,
     give_up_at: Time,
     /// The client awaits an answer of the node that it asked last. Otherwise it was sent away, and pauses before it asks another.
     awaits_answer: bool,
@@ -67,6 +69,7 @@ impl Clients {
         Clients {
             slots: ids.clone().map(|id| Client::new(config, ClientId(id))).collect(),
             slot_of: ids.map(|id| id - 1).collect(),
+            calls: 0,
             begun: 0,
             ended: 0,
             arrivals: Arrivals::new(config),
@@ -118,7 +121,7 @@ impl Client {
     }
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     pub(crate) fn start_clients(&mut self) {
         (0..self.config.clients).for_each(|slot| self.think(slot));
         if let Some(arrivals) = &mut self.clients.arrivals {
@@ -220,18 +223,12 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         client.number += 1;
         let (id, number, via) = (client.id, client.number, client.via);
         let give_up_at = self.now.after(self.config.client.give_up_after);
-        let call = self.calls.len();
-        client.open = Some(OpenCall { call, give_up_at, awaits_answer: true, in_flight: 0, reached: false });
+        let (call, called) = (self.clients.calls, self.now);
+        self.clients.calls += 1;
+        client.open =
+            Some(OpenCall { call, called, give_up_at, awaits_answer: true, in_flight: 0, reached: false });
         let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
-        let request = self.workload.next_after(id, number, &mut draws, &self.calls);
-        self.calls.push(ClientCall {
-            client: id,
-            number,
-            request,
-            called: self.now,
-            returned: None,
-            reached: true,
-        });
+        self.cluster.begin_call(id, number, called, &mut draws);
         self.try_at(slot, via);
     }
 
@@ -244,7 +241,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         open.awaits_answer = true;
         let caller = Caller { client: client.id, number: client.number, via };
         let alarm = self.now.after(self.config.client.try_for).min(open.give_up_at);
-        let request = self.calls[open.call].request.clone();
+        let call = open.call;
         let mut delivery = self.links.model.delivery(&mut client.to_nodes);
         if let Some(script) = &mut self.script {
             delivery = script.request(client.id, client.number, delivery);
@@ -252,10 +249,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self.set_alarm(slot, alarm);
         self.counts.sent += 1;
         self.counts.tries += 1;
-        let what = What::Called { packet, caller, request: Cow::Borrowed(&request) };
-        self.stream.emit(self.now, Place::Client(caller.client), what, &self.nodes);
-        let copies =
-            self.carry(packet, delivery, || Event::Arrival(packet, via, Input::Request(caller, request)));
+        let packet = self.cluster.try_call(&mut self.stream, self.now, call, caller, packet);
+        let copies = self.carry(packet, delivery, || Event::Request(packet, caller));
         if let Some(open) = &mut self.clients.slots[slot as usize].open {
             open.in_flight += copies;
         }
@@ -270,14 +265,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Sends an answer of a node to its client.
-    pub(crate) fn carry_answer(&mut self, packet: PacketId, caller: Caller, answer: Answer<N::Response>) {
+    pub(crate) fn carry_answer(&mut self, packet: Packet, caller: Caller) {
         match self.clients.find(caller.client) {
             Some(client) => {
                 let mut delivery = self.links.model.delivery(&mut client.from_nodes);
                 if let Some(script) = &mut self.script {
                     delivery = script.answer(client.id, caller.number, delivery);
                 }
-                self.carry(packet, delivery, || Event::Answer(packet, caller, answer));
+                self.carry(packet, delivery, || Event::Answer(packet, caller));
             }
             None => self.drop_packet(packet, Loss::Down),
         }
@@ -286,41 +281,34 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// An answer has arrived. A result counts from any node, as long as the call is open. A redirection counts only from the
     /// node that was asked last.
     #[inline(never)]
-    pub(crate) fn answered(&mut self, packet: PacketId, caller: Caller, answer: &Answer<N::Response>) {
+    pub(crate) fn answered(&mut self, packet: Packet, caller: Caller) {
         let slot = self.clients.slot_of.get(caller.client.0 as usize - 1).copied();
-        let waits = self.clients.find(caller.client).is_some_and(|client| {
-            let asked_last =
-                client.via == caller.via && client.open.as_ref().is_some_and(|open| open.awaits_answer);
-            client.open.is_some()
-                && client.number == caller.number
-                && (asked_last || matches!(answer, Answer::Done(_)))
+        let call = self.clients.find(caller.client).and_then(|client| {
+            let open = client.open.as_ref().filter(|_| client.number == caller.number)?;
+            let asked_last = client.via == caller.via && open.awaits_answer;
+            (asked_last || self.cluster.is_result(packet.payload)).then_some(open.call)
         });
-        let Some(slot) = slot.filter(|_| waits) else { return self.drop_packet(packet, Loss::Down) };
+        let Some((slot, call)) = slot.zip(call) else { return self.drop_packet(packet, Loss::Down) };
         self.counts.delivered += 1;
-        let what = What::Returned { packet, caller, answer: Cow::Borrowed(answer) };
-        self.stream.emit(self.now, Place::Client(caller.client), what, &self.nodes);
-        match answer {
-            Answer::Done(response) => self.returned(slot, caller.via, response.clone()),
-            Answer::Elsewhere(hint) => self.redirected(slot, *hint),
+        match self.cluster.answer(&mut self.stream, self.now, call, caller, packet) {
+            Answer::Done(response) => self.returned(slot, caller.via, response),
+            Answer::Elsewhere(hint) => self.redirected(slot, hint),
         }
     }
 
     /// Ends a call with its result.
-    fn returned(&mut self, slot: u32, via: NodeId, response: N::Response) {
+    fn returned(&mut self, slot: u32, via: NodeId, response: Response) {
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = client.open.take() else { return };
         client.via = via;
         client.alarm.cancel(&mut self.queue);
-        if (self.hooks.ends_session)(&response) {
+        if response.ends_session {
             self.replace_client(slot);
         }
-        let call = &mut self.calls[open.call];
-        let (called, took_effect) = (call.called, (self.hooks.takes_effect)(&response));
-        call.returned = Some((self.now, response));
         self.counts.ok += 1;
         self.ended();
-        if took_effect {
-            self.succeeded(called);
+        if response.took_effect {
+            self.succeeded(open.called);
         }
         self.think(slot);
     }
@@ -353,7 +341,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let Some(open) = client.open.take() else { return };
         let caller = Caller { client: client.id, number: client.number, via: client.via };
         self.replace_client(slot);
-        self.stream.emit(self.now, Place::Client(caller.client), What::GaveUp { caller }, &self.nodes);
+        self.emit(Place::Client(caller.client), Plain::GaveUp { caller });
         self.settle(&open);
         self.ended();
         self.think(slot);
@@ -369,7 +357,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// Counts a call that has no result: it failed only if no copy of it can have reached a node.
     fn settle(&mut self, open: &OpenCall) {
         let reached = open.reached || open.in_flight > 0;
-        self.calls[open.call].reached = reached;
+        self.cluster.settle(open.call, reached);
         if reached {
             self.counts.unknown += 1;
         } else {

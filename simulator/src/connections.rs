@@ -1,15 +1,16 @@
-//! Links like TCP, for nodes that ask for them ([`Node::reconnected`]).
+//! Links like TCP, for nodes that ask for them ([`Node::reconnected`](synod_protocol::Node::reconnected)).
 //!
 //! Packets travel as on any link, so delays, clogs, bandwidth and priorities apply. The receiving side holds a packet back until all
 //! earlier messages were handled. A packet that is lost breaks its connection.
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use synod_protocol::{Input, Loss, Message, Node, NodeId, Observer, PacketId, Time, Violation};
+use synod_protocol::{Loss, NodeId, PacketId, Time, Violation};
 
+use crate::cluster::{Input, Packet, Payload};
 use crate::draw::nanos;
+use crate::engine::{Engine, Event, place};
 use crate::network::Delivery;
-use crate::simulation::{Event, Simulation, Workload, place};
 
 /// A connection that is younger than this sends a lost packet again. Otherwise a lossy link would do nothing but reconnect.
 const RETRANSMITS_FOR: Duration = Duration::from_secs(1);
@@ -24,14 +25,15 @@ const BACKOFF: Duration = Duration::from_millis(200);
 type Position = (u64, u32);
 
 #[derive(Clone)]
-pub(crate) struct Connections<N: Node> {
-    notice: N::Message,
+pub(crate) struct Connections {
+    /// The kind of the message that reports a new connection.
+    notice: &'static str,
     ends: Ends,
     /// The packets that have arrived and wait for their turn.
-    pub(crate) held: BTreeMap<PacketId, Input<N>>,
+    pub(crate) held: BTreeMap<PacketId, Payload>,
 }
 
-/// The ends of all connections. They have no type of an algorithm, so their code is compiled once.
+/// The ends of all connections.
 #[derive(Clone)]
 struct Ends {
     nodes: usize,
@@ -105,12 +107,11 @@ impl Ends {
     }
 }
 
-impl<N: Node> Connections<N> {
-    /// `None` if the nodes use ordinary links.
-    pub(crate) fn new(config: &N::Config, nodes: u32) -> Option<Box<Self>> {
-        let (notice, nodes) = (N::reconnected(config)?, nodes as usize);
+impl Connections {
+    pub(crate) fn new(notice: &'static str, nodes: u32) -> Box<Self> {
+        let nodes = nodes as usize;
         let ends = Ends { nodes, ends: vec![End::default(); nodes * nodes], routes: BTreeMap::new() };
-        Some(Box::new(Connections { notice, ends, held: BTreeMap::new() }))
+        Box::new(Connections { notice, ends, held: BTreeMap::new() })
     }
 
     /// Keeps the place of a message that waits for records, so that no early send overtakes it.
@@ -122,24 +123,24 @@ impl<N: Node> Connections<N> {
     }
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Puts a packet on its connection. Returns `false` if the packet is lost, because that connection has broken.
     #[cold]
     pub(crate) fn enter_connection(
         &mut self,
         (from, to): (NodeId, NodeId),
         position: Position,
-        packet: PacketId,
-        kind: &str,
+        packet: Packet,
     ) -> bool {
         let Some(connections) = &mut self.connections else { return true };
-        if kind == connections.notice.kind() {
+        let kind = self.cluster.kind(packet.payload);
+        if kind == connections.notice {
             let story = format!(
                 "{from} sends {to} a {kind}: give the message of `Node::reconnected` a kind of its own"
             );
             self.stream.fail(Violation::new("Only the harness reports a reconnection", story));
         }
-        let is_open = connections.ends.enter(from, to, position, Some(packet));
+        let is_open = connections.ends.enter(from, to, position, Some(packet.id));
         if !is_open {
             self.drop_packet(packet, Loss::Partitioned);
         }
@@ -162,22 +163,20 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Says whether a node that is up may handle this packet now. If not, the packet is held back, or lost with its connection.
     #[cold]
-    pub(crate) fn is_its_turn(&mut self, packet: PacketId, to: NodeId, input: &Input<N>) -> bool {
-        let (Some(connections), &Input::Message(from, _)) = (&mut self.connections, input) else {
-            return true;
-        };
+    pub(crate) fn is_its_turn(&mut self, packet: Packet, from: NodeId, to: NodeId) -> bool {
+        let Some(connections) = &mut self.connections else { return true };
         if from == to {
             return true;
         }
-        if !connections.ends.routes.contains_key(&packet) {
+        if !connections.ends.routes.contains_key(&packet.id) {
             self.drop_packet(packet, Loss::Lost);
             return false;
         }
-        if connections.ends.next(from, to) != Some(packet) {
-            connections.held.insert(packet, input.clone());
+        if connections.ends.next(from, to) != Some(packet.id) {
+            connections.held.insert(packet.id, packet.payload);
             return false;
         }
-        connections.ends.routes.remove(&packet);
+        connections.ends.routes.remove(&packet.id);
         connections.ends.at(from, to).unhandled.pop_front();
         self.release_next(from, to);
         true
@@ -186,10 +185,10 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// Lets the next packet of a connection arrive again, if it was held back.
     fn release_next(&mut self, from: NodeId, to: NodeId) {
         if let Some(connections) = &mut self.connections
-            && let Some(packet) = connections.ends.next(from, to)
-            && let Some(input) = connections.held.remove(&packet)
+            && let Some(id) = connections.ends.next(from, to)
+            && let Some(payload) = connections.held.remove(&id)
         {
-            self.queue.push(self.now, Event::Arrival(packet, to, input));
+            self.queue.push(self.now, Event::Message(Packet { id, payload }, from, to));
         }
     }
 
@@ -215,8 +214,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     fn break_connection(&mut self, one: NodeId, other: NodeId) {
         let Some(connections) = &mut self.connections else { return };
         // A packet that is still travelling is dropped when it arrives.
-        let mut lost = connections.ends.disconnect(one, other);
-        lost.retain(|packet| connections.held.remove(packet).is_some());
+        let lost = connections.ends.disconnect(one, other).into_iter();
+        let lost: Vec<_> =
+            lost.filter_map(|id| Some(Packet { id, payload: connections.held.remove(&id)? })).collect();
         for (node, peer) in [(one, other), (other, one)] {
             if !std::mem::replace(&mut connections.ends.at(node, peer).is_planned, true) {
                 self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
@@ -235,7 +235,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let cuts = &self.links.cuts;
         let is_reachable = [(node, peer), (peer, node)]
             .into_iter()
-            .all(|(from, to)| self.nodes[place(from)].is_some() && !cuts.is_cut(from, to));
+            .all(|(from, to)| self.servers[place(from)].is_up && !cuts.is_cut(from, to));
         let end = connections.ends.at(node, peer);
         if end.is_broken && (!is_reachable || end.is_second || self.now - end.since.0 < BACKOFF) {
             self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
@@ -244,9 +244,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         end.is_planned = false;
         if end.is_broken {
             connections.ends.connect(node, peer, (self.now, self.stream.number()));
-            let notice = Input::Message(peer, connections.notice.clone());
             self.release_next(peer, node);
-            self.handle(node, None, &notice);
+            self.handle(node, Input::Reconnected(peer));
         }
     }
 }

@@ -2,12 +2,12 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Node, NodeId, Observer};
+use synod_protocol::NodeId;
 
 use crate::draw::{Key, Site, Span, nanos};
+use crate::engine::{Engine, Event, place};
 use crate::nemesis::FaultSource;
 use crate::phase::Phase;
-use crate::simulation::{Event, Simulation, Workload, place};
 
 /// A node is to crash in the middle of something.
 #[derive(Clone, Copy, Debug)]
@@ -32,7 +32,7 @@ pub(crate) enum CrashPoint {
 /// A pending crash happens after this time at the latest.
 const CRASHES_WITHIN: Duration = Duration::from_millis(500);
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     pub(crate) fn crash_now(&mut self, source: FaultSource, victim: NodeId, down_for: u64) {
         if let Some(script) = &mut self.script {
             script.note_crash(self.now, victim, down_for, None);
@@ -113,7 +113,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         if self.phase != Phase::Safety {
             return;
         }
-        if self.nodes[place(id)].is_none() && !self.is_kept_down(id) {
+        if !self.is_up(id) && !self.is_kept_down(id) {
             self.boot(id);
             let server = &mut self.servers[place(id)];
             // A crash that was decided on while the node was down belongs to this life.

@@ -2,12 +2,12 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Node, NodeId, Observer, Time};
+use synod_protocol::{NodeId, Time};
 
 use crate::clock::Clock;
 use crate::draw::{Draws, nanos};
+use crate::engine::{Engine, Event, place};
 use crate::partition::{Cut, FLAPPING};
-use crate::simulation::{Event, Simulation, Workload, place};
 use crate::store::Store;
 use crate::traffic::Filter;
 use crate::{Config, Counts, Fault};
@@ -215,7 +215,7 @@ impl OngoingFault {
     }
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     pub(crate) fn begin_fault(
         &mut self,
         mut action: FaultAction,
@@ -326,7 +326,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
                 self.announce(format!("healed: {}", action.announcement(victim)));
             }
             // A paused node does not boot, although it may have been due to.
-            if action == FaultAction::Pause && self.nodes[place(victim)].is_none() {
+            if action == FaultAction::Pause && !self.is_up(victim) {
                 self.queue.push(self.now, Event::Boot(victim, None));
             }
         }
@@ -363,7 +363,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         if self.servers[place(id)].has_ended || self.servers.iter().any(|server| server.is_new) {
             return false;
         }
-        if (self.hooks.comes_back)(id) {
+        if (self.comes_back)(id) {
             return false;
         }
         let most = self.config.expendable();

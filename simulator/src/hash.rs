@@ -6,9 +6,10 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::time::Duration;
 
-use synod_protocol::{Caller, Digest, Input, Loss, Node, NodeId, Place, Step, What};
+use synod_protocol::{Caller, Digest, Loss, NodeId, PacketId, Place, Time};
 
 use crate::draw::nanos;
+use crate::stream::Plain;
 
 /// The hash of the run so far.
 #[derive(Clone, Debug)]
@@ -34,83 +35,96 @@ impl TraceHash {
         value.hash(&mut counting);
         counting.words
     }
+}
 
-    /// Adds a step, except for what follows from the rest: the view, which depends on the state of the node; the content of a
-    /// packet, which was hashed as an effect or a call; and the effects, which are added one by one.
-    #[inline(always)]
-    pub(crate) fn step<N: Node>(&mut self, step: &Step<'_, N>) {
-        let hash = &mut self.0;
-        let here = place(step.place);
-        if let What::Sent { packet, to, cause, effect } = &step.what {
-            // The step before says when and where, because nothing leaves a node on its own.
-            hash.word(2 << 60 | u64::from(*effect) << 34 | place(*to));
-            hash.word(packet.0);
-            return hash.word(*cause);
+/// Steps. What follows from the rest is left out: the view, which depends on the state of the node; the content of a packet, which was
+/// hashed as an effect or a call; and the effects, which are added one by one.
+impl TraceHash {
+    /// The caller adds the timer, if the node has handled one.
+    #[inline]
+    pub(crate) fn handled(
+        &mut self,
+        at: Time,
+        id: NodeId,
+        clock: Time,
+        packet: Option<PacketId>,
+        effects: usize,
+    ) {
+        self.0.word(at.0);
+        self.0.word(1 << 60 | (effects as u64) << 34 | u64::from(id.0));
+        self.0.word(clock.0);
+        self.0.word(packet.map_or(u64::MAX, |packet| packet.0));
+    }
+
+    pub(crate) fn booted(&mut self, at: Time, id: NodeId, clock: Time, records: u64, effects: usize) {
+        for word in [at.0, 8 << 60 | u64::from(id.0), effects as u64, clock.0, records] {
+            self.0.word(word);
         }
-        hash.word(step.at.0);
-        match &step.what {
-            What::Handled { clock, packet, input, effects, view: _ } => {
-                hash.word(1 << 60 | (effects.len() as u64) << 34 | here);
-                hash.word(clock.0);
-                hash.word(packet.map_or(u64::MAX, |packet| packet.0));
-                if let Input::Timer(timer) = &**input {
-                    timer.hash(hash);
-                }
+    }
+
+    /// The caller adds the request.
+    pub(crate) fn called(&mut self, at: Time, packet: PacketId, caller: Caller) {
+        for word in [at.0, 4 << 60 | place(Place::Client(caller.client)), packet.0] {
+            self.0.word(word);
+        }
+        caller.hash(&mut self.0);
+    }
+
+    pub(crate) fn returned(&mut self, at: Time, packet: PacketId, caller: Caller) {
+        for word in [at.0, 5 << 60 | place(Place::Client(caller.client)), packet.0] {
+            self.0.word(word);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn plain(&mut self, at: Time, here: Place, what: Plain<'_>) {
+        let (hash, here) = (&mut self.0, place(here));
+        // The step before a send says when and where, because nothing leaves a node on its own.
+        if !matches!(what, Plain::Sent { .. }) {
+            hash.word(at.0);
+        }
+        match what {
+            Plain::Sent { packet, to, cause, effect } => {
+                hash.word(2 << 60 | u64::from(effect) << 34 | place(to));
+                hash.word(packet.0);
+                hash.word(cause);
             }
-            What::Sent { .. } => {}
-            What::Synced { records } => {
+            Plain::Synced { records } => {
                 hash.word(3 << 60 | here);
-                hash.word(*records);
+                hash.word(records);
             }
-            What::Called { packet, caller, request } => {
-                hash.word(4 << 60 | here);
-                hash.word(packet.0);
-                caller.hash(hash);
-                request.hash(hash);
-            }
-            What::Returned { packet, caller: _, answer: _ } => {
-                hash.word(5 << 60 | here);
-                hash.word(packet.0);
-            }
-            What::Dropped { packet, why } => {
-                let why = match why {
+            Plain::Dropped { packet, why } => {
+                hash.word(6 << 60 | here);
+                hash.word(match why {
                     Loss::Lost => 1,
                     Loss::Partitioned => 2,
                     Loss::Down => 3,
-                };
-                hash.word(6 << 60 | here);
-                hash.word(why);
+                });
                 hash.word(packet.0);
             }
-            What::Duplicated { packet, twin } => {
+            Plain::Duplicated { packet, twin } => {
                 hash.word(7 << 60 | here);
                 hash.word(packet.0);
                 hash.word(twin.0);
             }
-            What::Booted { clock, records, effects, view: _, durable: _ } => {
-                hash.word(8 << 60 | here);
-                hash.word(effects.len() as u64);
-                hash.word(clock.0);
-                hash.word(*records);
-            }
-            What::Crashed { records } => {
+            Plain::Crashed { records } => {
                 hash.word(9 << 60 | here);
-                hash.word(*records);
+                hash.word(records);
             }
-            What::Ended { why } => {
+            Plain::Ended { why } => {
                 hash.word(10 << 60 | here);
                 why.hash(hash);
             }
-            What::Wiped => hash.word(13 << 60 | here),
-            What::GaveUp { caller } => {
+            Plain::Wiped => hash.word(13 << 60 | here),
+            Plain::GaveUp { caller } => {
                 hash.word(11 << 60 | here);
                 caller.hash(hash);
             }
-            What::Fault { what } => {
+            Plain::Fault { what } => {
                 hash.word(12 << 60 | here);
                 what.hash(hash);
             }
-            What::Chose { choices } => {
+            Plain::Chose { choices } => {
                 hash.word(14 << 60 | here);
                 choices.hash(hash);
             }
@@ -121,13 +135,13 @@ impl TraceHash {
 /// The effects of a step. Each is added where it is carried out, because most words of a run are in effects, and to tell their
 /// kinds apart a second time would cost.
 impl TraceHash {
-    #[inline(always)]
+    #[inline]
     pub(crate) fn sends(&mut self, to: NodeId, message: &impl Hash) {
         self.0.word(1 << 60 | u64::from(to.0));
         message.hash(&mut self.0);
     }
 
-    #[inline(always)]
+    #[inline]
     pub(crate) fn replies(&mut self, caller: Caller, answer: &impl Hash) {
         self.0.word(2 << 60 | u64::from(caller.via.0));
         self.0.word(u64::from(caller.client.0));
@@ -135,26 +149,26 @@ impl TraceHash {
         answer.hash(&mut self.0);
     }
 
-    #[inline(always)]
+    #[inline]
     pub(crate) fn persists(&mut self, record: &impl Hash) {
         self.0.word(3 << 60);
         record.hash(&mut self.0);
     }
 
-    #[inline(always)]
+    #[inline]
     pub(crate) fn sets_timer(&mut self, timer: impl Hash, after: &Range<Duration>) {
         self.0.word(4 << 60 | nanos(after.start));
         self.0.word(nanos(after.end));
         timer.hash(&mut self.0);
     }
 
-    #[inline(always)]
+    #[inline]
     pub(crate) fn cancels_timer(&mut self, timer: impl Hash) {
         self.0.word(5 << 60);
         timer.hash(&mut self.0);
     }
 
-    #[inline(always)]
+    #[inline]
     pub(crate) fn notes(&mut self, event: &impl Hash) {
         self.0.word(6 << 60);
         event.hash(&mut self.0);

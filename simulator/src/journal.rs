@@ -49,7 +49,7 @@ impl Journal {
             let goes_on = simulation.step();
             let mut digest = Digest::new(hash);
             digest.word(simulation.trace_hash());
-            simulation.nodes.hash(&mut digest);
+            simulation.nodes_with_gaps().hash(&mut digest);
             hash = digest.finish();
             let steps = recording.take().into_steps();
             let told: Vec<String> =

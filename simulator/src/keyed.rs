@@ -31,6 +31,7 @@ use synod_protocol::{ClientId, NodeId, Observer, Time};
 use crate::config::ConfigError;
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site};
+use crate::engine::Engine;
 use crate::fault_action::FaultAction;
 use crate::network::CLIENT;
 use crate::{Config, Delay, Fault, Outcome, Simulation, Workload};
@@ -121,10 +122,15 @@ pub fn note<N: synod_protocol::Node, W: Workload<N>, O: Observer<N>>(
 ) -> Result<(Config, Outcome<N>), ConfigError> {
     let script = Some(Script::recording(config));
     let mut simulation = prepare(Simulation::with_script(config.clone(), node, workload, observer, script)?);
-    while simulation.step() {}
-    let end = simulation.now();
-    let deviations = simulation.script.take().map_or_else(Vec::new, |script| script.into_deviations(end));
-    Ok((Config { deviations: Some(deviations), ..nominal(config) }, simulation.outcome()))
+    let described = describe(simulation.engine(), config);
+    Ok((described, simulation.outcome()))
+}
+
+/// Runs to the end, and returns the configuration with the deviations that the script has recorded.
+fn describe(engine: &mut Engine<'_>, config: &Config) -> Config {
+    engine.run();
+    let deviations = engine.script.take().map_or_else(Vec::new, |script| script.into_deviations(engine.now));
+    Config { deviations: Some(deviations), ..nominal(config) }
 }
 
 /// The same cluster, clients and phases, in which nothing goes wrong.

@@ -103,7 +103,11 @@ mod fault;
 pub use fault::{Fault, UnknownFault};
 
 mod simulation;
-pub use simulation::{Disagreement, STANDSTILL, Simulation, Workload};
+pub use simulation::{Disagreement, Simulation, Workload};
+mod cluster;
+mod typed;
+mod engine;
+pub use engine::STANDSTILL;
 mod repeat;
 pub use repeat::{Repeat, repeating};
 mod steps;
@@ -161,7 +165,7 @@ pub use time_travel::{Replay, Steppable, Steppable as Machine, TimeTravel};
 mod journal;
 pub use journal::{Divergence, Entry, Journal};
 
-/// Any observer as one type. A simulation is compiled anew for each type of observer, which takes long, and with this one only
+/// Any observer as one type. The typed part of a simulation is compiled anew for each type of observer, and with this one only
 /// once. The owner of the cell can look at the observer at any time.
 pub type DynObserver<'a, N> = &'a std::cell::RefCell<dyn synod_protocol::Observer<N> + 'a>;
 #[doc(hidden)]

@@ -1,32 +1,28 @@
 //! Packets, from an output that leaves its node, or a try of a client, to the event of its arrival.
-use std::mem::ManuallyDrop;
+use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
 
-use synod_protocol::{
-    Answer, Caller, Input, Loss, Message, Node, NodeId, Observer, PacketId, Place, Step, Time, What,
-};
-
+use crate::cluster::{Packet, Payload};
+use crate::engine::{Engine, Event};
 use crate::network::Delivery;
-use crate::server::Content;
-use crate::simulation::{Event, Simulation, Workload};
+use crate::server::{Output, Receiver};
+use crate::stream::Plain;
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Sends an output that has waited for records.
-    pub(crate) fn send(&mut self, id: NodeId, cause: u64, effect: u32, content: Content<N>) {
-        match content {
-            Content::Message(to, message) => self.send_message(id, cause, effect, to, message),
-            Content::Answer(caller, answer) => self.send_answer(id, cause, effect, caller, answer),
+    pub(crate) fn send(&mut self, id: NodeId, Output { cause, effect, to, payload, .. }: Output) {
+        match to {
+            Receiver::Node(to) => self.send_message(id, cause, effect, to, payload),
+            Receiver::Client(caller) => self.send_answer(id, cause, effect, caller, payload),
         }
     }
 
     /// Emits the step in which an output leaves its node, and gives the output its packet.
     #[inline(always)]
-    fn emit_sent(&mut self, id: NodeId, cause: u64, effect: u32, to: Place) -> PacketId {
+    fn emit_sent(&mut self, id: NodeId, cause: u64, effect: u32, to: Place, payload: Payload) -> Packet {
         let packet = self.new_packet();
         self.counts.sent += 1;
-        let what = What::Sent { packet, to, cause, effect };
-        let step = Step { number: self.stream.number(), at: self.now, place: Place::Node(id), what };
-        self.stream.emit_step(&ManuallyDrop::new(step), &self.nodes);
-        packet
+        self.emit(Place::Node(id), Plain::Sent { packet, to, cause, effect });
+        Packet { id: packet, payload }
     }
 
     pub(crate) fn send_answer(
@@ -35,10 +31,10 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         cause: u64,
         effect: u32,
         caller: Caller,
-        answer: Answer<N::Response>,
+        answer: Payload,
     ) {
-        let packet = self.emit_sent(id, cause, effect, Place::Client(caller.client));
-        self.carry_answer(packet, caller, answer);
+        let packet = self.emit_sent(id, cause, effect, Place::Client(caller.client), answer);
+        self.carry_answer(packet, caller);
     }
 
     pub(crate) fn send_message(
@@ -47,20 +43,18 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         cause: u64,
         effect: u32,
         to: NodeId,
-        message: N::Message,
+        message: Payload,
     ) {
-        let packet = self.emit_sent(from, cause, effect, Place::Node(to));
+        let packet = self.emit_sent(from, cause, effect, Place::Node(to), message);
         if from == to {
             let at = self.now.after(self.config.network.to_self);
-            self.queue.push_with(at, || Event::Arrival(packet, to, Input::Message(from, message)));
+            self.queue.push_with(at, || Event::Message(packet, from, to));
             return;
         }
         let Some(link) = self.links.cuts.index_of(from, to) else {
             return self.drop_packet(packet, Loss::Down);
         };
-        if self.connections.is_some()
-            && !self.enter_connection((from, to), (cause, effect), packet, message.kind())
-        {
+        if self.connections.is_some() && !self.enter_connection((from, to), (cause, effect), packet) {
             return;
         }
         if self.links.cuts.is_cut_at(link) {
@@ -72,30 +66,25 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         }
         if let Some(traffic) = &mut self.traffic {
             let is_carried = matches!(delivery, Delivery::Carried { .. });
-            let interferes = is_carried && traffic.interferes(self.now, message.kind());
+            let interferes = is_carried && traffic.interferes(self.now, self.cluster.kind(message));
             // A script records or replaces the delivery of every message, also of those that nothing here holds up.
             if interferes || self.script.is_some() {
-                return self.carry_in_traffic(packet, from, to, delivery, message);
+                return self.carry_in_traffic(packet, from, to, delivery);
             }
         }
-        self.carry(packet, delivery, || Event::Arrival(packet, to, Input::Message(from, message)));
+        self.carry(packet, delivery, || Event::Message(packet, from, to));
     }
 
     /// Queues the arrival of a packet as the network has decided. Returns how many copies are on their way.
     #[inline(always)]
-    pub(crate) fn carry(
-        &mut self,
-        packet: PacketId,
-        delivery: Delivery,
-        event: impl FnOnce() -> Event<N>,
-    ) -> u32 {
+    pub(crate) fn carry(&mut self, packet: Packet, delivery: Delivery, event: impl FnOnce() -> Event) -> u32 {
         match delivery {
             Delivery::Carried { after, twin_after: None } => {
                 self.queue.push_with(Time(self.now.0 + after), event);
                 1
             }
             Delivery::Carried { after, twin_after: Some(twin_after) } => {
-                self.carry_both(packet, after, twin_after, event())
+                self.carry_both(after, twin_after, event())
             }
             Delivery::Lost => {
                 self.drop_packet(packet, Loss::Lost);
@@ -106,33 +95,31 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Queues the arrivals of a packet and of its copy.
     #[cold]
-    fn carry_both(&mut self, packet: PacketId, after: u64, twin_after: u64, event: Event<N>) -> u32 {
-        self.carry_twin(packet, twin_after, event.clone());
+    fn carry_both(&mut self, after: u64, twin_after: u64, event: Event) -> u32 {
+        self.carry_twin(twin_after, event);
         self.queue.push(Time(self.now.0 + after), event);
         2
     }
 
     /// Makes a copy of a packet, and queues its arrival.
-    pub(crate) fn carry_twin(&mut self, packet: PacketId, after: u64, event: Event<N>) {
-        let twin = self.new_packet();
+    pub(crate) fn carry_twin(&mut self, after: u64, mut event: Event) {
+        let Some(packet) = event.packet_mut() else { return };
+        let twin = Packet { id: self.new_packet(), payload: self.cluster.copy(packet.payload) };
         self.counts.duplicated += 1;
-        self.stream.emit(self.now, Place::Network, What::Duplicated { packet, twin }, &self.nodes);
-        let event = match event {
-            Event::Arrival(_, to, input) => Event::Arrival(twin, to, input),
-            Event::Answer(_, caller, answer) => Event::Answer(twin, caller, answer),
-            other => other,
-        };
+        self.emit(Place::Network, Plain::Duplicated { packet: packet.id, twin: twin.id });
+        *packet = twin;
         self.queue.push(Time(self.now.0 + after), event);
     }
 
     /// Counts a packet that will not arrive, and emits the step that says why.
-    pub(crate) fn drop_packet(&mut self, packet: PacketId, why: Loss) {
+    pub(crate) fn drop_packet(&mut self, Packet { id: packet, payload }: Packet, why: Loss) {
+        self.cluster.free(payload);
         match why {
             Loss::Lost => self.counts.lost += 1,
             Loss::Partitioned => self.counts.partitioned += 1,
             Loss::Down => self.counts.down += 1,
         }
-        self.stream.emit(self.now, Place::Network, What::Dropped { packet, why }, &self.nodes);
+        self.emit(Place::Network, Plain::Dropped { packet, why });
         if self.connections.is_some() {
             self.break_connection_of(packet);
         }

@@ -4,13 +4,14 @@
 //! An observer cannot judge whether all is settled: it sees steps, and this is about steps that do not come.
 use std::time::Duration;
 
-use synod_protocol::{Node, NodeId, Observer, Place, Time, Violation, What};
+use synod_protocol::{NodeId, Place, Time, Violation};
 
+use crate::engine::{Engine, Event, place};
 use crate::group::drawn_core;
 use crate::nemesis::with_names;
 use crate::network::{Cuts, LinkModel};
 use crate::outcome::Liveness;
-use crate::simulation::{Event, Simulation, Workload, place};
+use crate::stream::Plain;
 
 /// How the run announces that faults are over.
 const LIVENESS: &str = "liveness phase:";
@@ -41,13 +42,13 @@ pub(crate) enum Phase {
     Over,
 }
 
-/// The property that all nodes together violate if they do not come to agree ([`Simulation::disagreement`]).
+/// The property that all nodes together violate if they do not come to agree ([`Simulation::disagreement`](crate::Simulation::disagreement)).
 pub const CONVERGENCE: &str = "Convergence after the heal";
 
 /// How often a run looks whether its nodes have settled everything, and whether they agree.
 const CHECKS_EVERY: Duration = Duration::from_millis(100);
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Ends all faults. As many nodes as the algorithm needs are healed and booted, and their links are clean. The others stay as
     /// they are and are cut off, because a cluster must do without them.
     pub(crate) fn end_safety(&mut self) {
@@ -64,7 +65,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             has_lost_disk || !self.is_whole(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
-        let (core, mut others) = drawn_core(&self.config, &self.nemesis.groups, self.hooks.comes_back, &lost);
+        let (core, mut others) = drawn_core(&self.config, &self.nemesis.groups, self.comes_back, &lost);
         // Liars fall silent in every other run, and go on lying in the rest.
         let go_on = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
         others.retain(|id| !(go_on && self.config.liars.plan.is_liar(*id)));
@@ -89,7 +90,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         ids.iter().for_each(|&id| self.recover(id));
         self.announce(format!("{} {healed}", with_names(LIVENESS, ids)));
         for &id in ids {
-            if self.nodes[place(id)].is_none() {
+            if !self.is_up(id) {
                 self.boot(id);
             }
         }
@@ -128,15 +129,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// The time of the liveness goal, once for every 3,000 calls. The backlog that faults leave behind can grow with the run.
     fn settles_within(&self) -> Duration {
-        self.config.liveness.within.saturating_mul((self.calls.len() / 3_000).max(1) as u32)
+        self.config.liveness.within.saturating_mul((self.clients.calls / 3_000).max(1) as u32)
     }
 
     /// Ends the phase if no healed node owes anything, or if the time for that is over.
     pub(crate) fn check_settled(&mut self) {
         let within = self.settles_within();
         let Phase::Settling { core, until } = &mut self.phase else { return self.check_convergence() };
-        let correct = synod_protocol::Nodes::new(&self.nodes).with_liars(self.stream.liars).correct();
-        let owes = |id: &NodeId| Some((*id, (self.hooks.unsettled)(correct.get(*id)?)?));
+        let owes = |id: &NodeId| Some((*id, self.cluster.unsettled(*id)?));
         if let Some((who, owes)) = core.iter().find_map(owes) {
             if self.now < *until {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
@@ -144,7 +144,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             }
             self.liveness = Liveness::Unsettled { core: std::mem::take(core), who, owes, within };
             self.phase = Phase::Over;
-        } else if self.hooks.disagreement.is_some() {
+        } else if self.cluster.must_converge() {
             let core = std::mem::take(core);
             self.heal_the_others(&core);
         } else {
@@ -172,11 +172,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Ends the run if nothing is wrong with the nodes together, or if the time to come to that is over.
     fn check_convergence(&mut self) {
-        let (&Phase::Converging { until }, Some(disagreement)) = (&self.phase, self.hooks.disagreement)
-        else {
-            return;
-        };
-        if let Some(wrong) = disagreement(self.nodes().correct()) {
+        let Phase::Converging { until } = self.phase else { return };
+        if let Some(wrong) = self.cluster.disagreement() {
             if self.now < until {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
                 return;
@@ -201,6 +198,6 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     pub(crate) fn announce(&mut self, what: String) {
-        self.stream.emit(self.now, Place::Network, What::Fault { what: what.into() }, &self.nodes);
+        self.emit(Place::Network, Plain::Fault { what: &what });
     }
 }

@@ -1,16 +1,17 @@
 //! Nodes that are paused for a while, or need time for each step. What arrives meanwhile waits in order.
 use std::collections::VecDeque;
 
-use synod_protocol::{Node, NodeId, Observer, Time};
+use synod_protocol::{NodeId, Time};
 
 use crate::Fault;
+use crate::cluster::TimerId;
 use crate::draw::{Key, Site, Span};
-use crate::simulation::{Event, Simulation, Workload, place};
+use crate::engine::{Engine, Event, place};
 
 /// The state of a node that is up, and paused or slow or both.
 #[derive(Clone)]
-pub(crate) struct Stall<N: Node> {
-    pub(crate) inbox: VecDeque<Event<N>>,
+pub(crate) struct Stall {
+    pub(crate) inbox: VecDeque<Event>,
     is_paused: bool,
     /// Present if the node is slow.
     pace: Option<Pace>,
@@ -47,11 +48,11 @@ impl Stalls {
     }
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing to handle.
     pub(crate) fn set_pace(&mut self, id: NodeId) {
         let (is_paused, is_slow) = (self.has_fault(id, Fault::Pause), self.has_fault(id, Fault::SlowNode));
-        if self.nodes[place(id)].is_none() || !is_paused && !is_slow {
+        if !self.is_up(id) || !is_paused && !is_slow {
             return self.resume(id);
         }
         let server = &mut self.servers[place(id)];
@@ -109,7 +110,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     #[cold]
-    pub(crate) fn hold(&mut self, id: NodeId, event: Event<N>) {
+    pub(crate) fn hold(&mut self, id: NodeId, event: Event) {
         if let Some(stall) = &mut self.servers[place(id)].stall {
             stall.inbox.push_back(event);
         }
@@ -117,7 +118,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Holds the timer if it is due. It may have been put off.
     #[cold]
-    pub(crate) fn hold_timer(&mut self, id: NodeId, timer: N::Timer) {
+    pub(crate) fn hold_timer(&mut self, id: NodeId, timer: TimerId) {
         let event = || Event::Timer(id, timer);
         let Some(alarm) = self.servers[place(id)].timers.alarm(timer) else { return };
         if alarm.hold(self.now, &mut self.queue, event) {
@@ -143,7 +144,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     /// Queues an event that was held, unless it is a timer that was set anew or cancelled meanwhile.
-    fn requeue(&mut self, event: Event<N>) -> bool {
+    fn requeue(&mut self, event: Event) -> bool {
         if let Event::Timer(id, timer) = event {
             let alarm = self.servers[place(id)].timers.alarm(timer);
             return alarm.is_some_and(|alarm| alarm.release(self.now, &mut self.queue, || event));

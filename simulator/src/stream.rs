@@ -1,13 +1,12 @@
-//! The stream of steps. Each step is numbered, hashed, and shown to the observer.
-use synod_protocol::{Node, Nodes, Observer, Place, Step, Time, Violation, What};
+//! The stream of steps. Each step is numbered and hashed, and the first violation ends the stream.
+use std::hash::Hash;
+
+use synod_protocol::{Caller, Choice, Loss, Node, PacketId, Place, Time, Violation, What};
 
 use crate::hash::TraceHash;
 
 #[derive(Clone)]
-pub(crate) struct Stream<O> {
-    observer: O,
-    /// The places of the liars, as bits.
-    pub(crate) liars: u32,
+pub(crate) struct Stream {
     hash: TraceHash,
     next: u64,
     /// At which step the state of a node is hashed next, and how often one was.
@@ -21,11 +20,42 @@ pub(crate) struct Stream<O> {
 const STATE_HASHED_EVERY: u64 = 1_024;
 const STEPS_PER_WORD: u64 = 4;
 
-impl<O> Stream<O> {
-    pub(crate) fn new(seed: u64, liars: u32, observer: O) -> Self {
+/// The variants of [`What`] that contain no type of an algorithm.
+#[derive(Clone, Copy)]
+pub(crate) enum Plain<'a> {
+    Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
+    Dropped { packet: PacketId, why: Loss },
+    Duplicated { packet: PacketId, twin: PacketId },
+    Synced { records: u64 },
+    Crashed { records: u64 },
+    Ended { why: &'a str },
+    Wiped,
+    GaveUp { caller: Caller },
+    Fault { what: &'a str },
+    Chose { choices: &'a [Choice] },
+}
+
+impl<'a> Plain<'a> {
+    #[inline]
+    pub(crate) fn typed<N: Node>(self) -> What<'a, N> {
+        match self {
+            Plain::Sent { packet, to, cause, effect } => What::Sent { packet, to, cause, effect },
+            Plain::Dropped { packet, why } => What::Dropped { packet, why },
+            Plain::Duplicated { packet, twin } => What::Duplicated { packet, twin },
+            Plain::Synced { records } => What::Synced { records },
+            Plain::Crashed { records } => What::Crashed { records },
+            Plain::Ended { why } => What::Ended { why: why.into() },
+            Plain::Wiped => What::Wiped,
+            Plain::GaveUp { caller } => What::GaveUp { caller },
+            Plain::Fault { what } => What::Fault { what: what.into() },
+            Plain::Chose { choices } => What::Chose { choices: choices.into() },
+        }
+    }
+}
+
+impl Stream {
+    pub(crate) fn new(seed: u64) -> Self {
         Stream {
-            observer,
-            liars,
             hash: TraceHash::new(seed),
             next: 0,
             next_state: STATE_HASHED_EVERY,
@@ -34,58 +64,42 @@ impl<O> Stream<O> {
         }
     }
 
-    /// Emits a step and returns its number. After a violation nothing is emitted, because the run ends there.
-    #[inline(always)]
-    pub(crate) fn emit<N: Node>(
-        &mut self,
-        at: Time,
-        place: Place,
-        what: What<'_, N>,
-        nodes: &[Option<N>],
-    ) -> u64
-    where
-        O: Observer<N>,
-    {
-        self.emit_step(&Step { number: self.next, at, place, what }, nodes)
-    }
-
-    /// The same for a step that the caller has built with [`number`](Stream::number). Steps are large, and this way the frequent
-    /// ones are not moved.
-    #[inline(always)]
-    pub(crate) fn emit_step<N: Node>(&mut self, step: &Step<'_, N>, nodes: &[Option<N>]) -> u64
-    where
-        O: Observer<N>,
-    {
-        let number = self.next;
-        if self.violation.is_some() {
-            return number;
-        }
-        self.next += 1;
-        self.hash.step(step);
-        if self.next == self.next_state {
-            self.hash_state(nodes);
-        }
-        if let Err(violation) = self.observer.observe(step, Nodes::new(nodes).with_liars(self.liars)) {
-            self.violation = Some(violation);
-        }
-        number
-    }
-
     /// The hash, to which the caller adds the effects of the last step.
-    #[inline(always)]
+    #[inline]
     pub(crate) fn hash(&mut self) -> &mut TraceHash {
         &mut self.hash
     }
 
+    /// The hash, to which the caller adds the next step. After a violation there is no next step.
+    #[inline]
+    pub(crate) fn hash_of_step(&mut self) -> Option<&mut TraceHash> {
+        if self.has_failed() { None } else { Some(&mut self.hash) }
+    }
+
+    #[inline]
+    pub(crate) fn hash_plain(&mut self, at: Time, place: Place, what: Plain<'_>) {
+        if let Some(hash) = self.hash_of_step() {
+            hash.plain(at, place, what);
+        }
+    }
+
     /// The number of the next step.
+    #[inline]
     pub(crate) fn number(&self) -> u64 {
         self.next
     }
 
-    /// Hashes the state of one node after the other, because hashing all of them would cost more than the run.
+    /// Counts a step. Now and then returns the index of a node whose state is to be hashed. The nodes take turns, because hashing all
+    /// of them would cost more than the run.
+    #[inline]
+    pub(crate) fn advance(&mut self, nodes: usize) -> Option<usize> {
+        self.next += 1;
+        if self.next == self.next_state { Some(self.states % nodes.max(1)) } else { None }
+    }
+
     #[cold]
-    fn hash_state<N: Node>(&mut self, nodes: &[Option<N>]) {
-        let words = self.hash.add_counted(&nodes.get(self.states % nodes.len().max(1)));
+    pub(crate) fn hash_state(&mut self, node: &impl Hash) {
+        let words = self.hash.add_counted(node);
         self.next_state = self.next + STATE_HASHED_EVERY.max(words * STEPS_PER_WORD);
         self.states += 1;
     }
@@ -95,25 +109,16 @@ impl<O> Stream<O> {
         self.violation.get_or_insert(violation);
     }
 
+    #[inline]
     pub(crate) fn has_failed(&self) -> bool {
         self.violation.is_some()
     }
 
-    pub(crate) fn observer(&self) -> &O {
-        &self.observer
+    pub(crate) fn take_violation(&mut self) -> Option<Violation> {
+        self.violation.take()
     }
 
     pub(crate) fn hash_so_far(&self) -> u64 {
         self.hash.finish()
-    }
-
-    pub(crate) fn steps(&self) -> u64 {
-        self.next
-    }
-
-    /// Returns the violation, and the hash of all steps and of the present states of the nodes.
-    pub(crate) fn finish<N: Node>(mut self, nodes: &[Option<N>]) -> (Option<Violation>, u64) {
-        self.hash.add(&nodes);
-        (self.violation, self.hash.finish())
     }
 }

@@ -1,17 +1,17 @@
 //! Strikes as a run carries them out: what the nemesis has decided begins, goes on, and ends.
-use synod_protocol::{Node, NodeId, Observer, Time, Violation};
+use synod_protocol::{NodeId, Time, Violation};
 
 use crate::Fault;
 use crate::active_faults::ActiveFaults;
 use crate::draw::Draws;
+use crate::engine::{Engine, Event};
 use crate::fault_action::FaultAction;
 use crate::nemesis::{FaultSource, Strike};
 use crate::network::LinkModel;
 use crate::phase::Phase;
 use crate::scenario::When;
-use crate::simulation::{Event, Simulation, Workload};
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     pub(crate) fn start_nemesis(&mut self) {
         Fault::striking().for_each(|fault| self.plan(FaultSource::Class(fault)));
         if let Some(scenario) = &self.config.scenario {
@@ -39,7 +39,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         }
         let strike = match source {
             FaultSource::Class(fault) => {
-                let favourites = self.favourites();
+                let favourites = self.cluster.favourites();
                 self.nemesis.strike_by_class(fault, &favourites, &self.config, self.now)
             }
             FaultSource::Rule(rule) => return self.strike_by_rule(rule, None),
@@ -51,13 +51,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     }
 
     fn strike_by_rule(&mut self, rule: u16, it: Option<NodeId>) {
-        let favourites = self.favourites();
+        let favourites = self.cluster.favourites();
         let strike = self.nemesis.strike_by_rule(rule, it, &favourites, &self.config, self.now);
         self.carry_out_strike(FaultSource::Rule(rule), strike);
-    }
-
-    fn favourites(&self) -> Vec<NodeId> {
-        self.nodes().iter().filter(|(_, node)| (self.hooks.favourite)(node)).map(|(id, _)| id).collect()
     }
 
     fn carry_out_strike(&mut self, source: FaultSource, strike: Option<Strike>) {
@@ -140,12 +136,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             if !self.nemesis.rule_waits(number, self.now) {
                 continue;
             }
-            let Some(holds) = self.hooks.predicates.get(predicate) else {
-                let known = self.hooks.predicates.names().join(", ");
-                let story = format!("rule {} waits for \"{predicate}\"; there is {known}", number + 1);
-                return self.stream.fail(Violation::new("A scenario waits for what is known", story));
-            };
-            strikes.extend(holds(self.nodes()).map(|it| (number, it)));
+            match self.cluster.predicate(predicate) {
+                Ok(it) => strikes.extend(it.map(|it| (number, it))),
+                Err(known) => {
+                    let known = known.join(", ");
+                    let story = format!("rule {} waits for \"{predicate}\"; there is {known}", number + 1);
+                    return self.stream.fail(Violation::new("A scenario waits for what is known", story));
+                }
+            }
         }
         for (rule, it) in strikes {
             self.strike_by_rule(rule, Some(it));

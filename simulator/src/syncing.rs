@@ -1,16 +1,16 @@
 //! Syncs of disks, the outputs that they release, and what a crash leaves.
-use synod_protocol::{Node, NodeId, Observer, Place, Time, What};
+use synod_protocol::{NodeId, Place, Time};
 
 use crate::draw::{Key, Site, Span};
-use crate::server::{Crashed, Output};
-use crate::simulation::{Event, Simulation, Workload, place};
+use crate::engine::{Engine, Event, place};
+use crate::stream::Plain;
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Begins a sync for everything that was written before it (group commit), unless one is under way.
     #[inline(always)]
     pub(crate) fn begin_sync(&mut self, id: NodeId) {
         let disk = &self.servers[place(id)].disk;
-        if !disk.unsynced.is_empty() && disk.syncing.is_none() {
+        if disk.has_unsynced() && disk.syncing.is_none() {
             self.begin_next_sync(id);
         }
     }
@@ -26,7 +26,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         }
         let at = Time(self.now.0 + takes);
         server.disk.syncs += 1;
-        server.disk.syncing = Some(server.disk.written());
+        server.disk.syncing = Some(server.disk.written);
         self.queue.push(at, Event::Synced(id, server.life));
     }
 
@@ -46,13 +46,13 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         }
         server.disk.synced(records);
         self.counts.syncs += 1;
-        self.stream.emit(self.now, Place::Node(id), What::Synced { records }, &self.nodes);
+        self.emit(Place::Node(id), Plain::Synced { records });
         let mut crashes_after = self.crash_within_release(id);
         while crashes_after != Some(0)
-            && let Some(Output { cause, effect, content, .. }) = self.servers[place(id)].next_output()
+            && let Some(output) = self.servers[place(id)].next_output()
         {
             crashes_after = crashes_after.map(|outputs| outputs - 1);
-            self.send(id, cause, effect, content);
+            self.send(id, output);
         }
         match crashes_after {
             Some(_) => self.take_down(id),
@@ -62,19 +62,20 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
 
     /// Crashes a node, if it is up. Its disk keeps what was synced, and a drawn prefix of the rest.
     pub(crate) fn crash(&mut self, id: NodeId) {
-        let Some(node) = self.nodes[place(id)].take() else { return };
+        if !self.is_up(id) {
+            return;
+        }
         let server = &mut self.servers[place(id)];
-        let (synced, written) = (server.disk.synced, server.disk.written());
+        let (synced, written) = (server.disk.synced, server.disk.written);
         let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.life).bits(1);
         let most = written - server.disk.unwritten;
         let mut records = Span::of(synced, most + 1).at(bits);
         if let Some(script) = &mut self.script {
             records = synced + script.crash([id.0.into(), server.life, 1], records - synced, most - synced);
         }
-        let lost = server.end_life(records, &mut self.queue);
-        server.crashed = Some(Crashed { node, lost });
+        server.end_life(id, records, &mut self.queue, &mut self.cluster);
         self.counts.crashes += 1;
         self.counts.records_lost += written - records;
-        self.stream.emit(self.now, Place::Node(id), What::Crashed { records }, &self.nodes);
+        self.emit(Place::Node(id), Plain::Crashed { records });
     }
 }

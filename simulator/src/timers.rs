@@ -19,16 +19,17 @@ pub(crate) struct Timers<T> {
     full: usize,
 }
 
-const FEW: usize = 8;
+pub(crate) const FEW: usize = 8;
 const MANY: usize = FEW + 1;
 const FULL: usize = 64;
 
 /// A fast hasher that is the same in each run.
 #[derive(Clone, Copy, Default)]
-struct Digests;
+pub(crate) struct Digests;
 
 impl BuildHasher for Digests {
     type Hasher = Digest;
+    #[inline]
     fn build_hasher(&self) -> Digest {
         Digest::new(0)
     }
@@ -80,6 +81,10 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         if self.list.len() > FEW {
             self.places.remove(&timer);
         }
+    }
+
+    pub(crate) fn timers(&self) -> impl Iterator<Item = T> {
+        self.list.iter().map(|(timer, _)| *timer)
     }
 
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (T, &mut Alarm)> {

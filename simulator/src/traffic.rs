@@ -6,17 +6,17 @@
 //! ordering between nodes are.
 use std::collections::VecDeque;
 
-use synod_protocol::{Input, Message, Node, NodeId, Observer, PacketId, Time};
-use synod_runtime_log::codec::json_length;
+use synod_protocol::{NodeId, Time};
 
 use crate::Fault;
+use crate::cluster::{Cluster, Packet, Payload};
 use crate::config::{Config, Network, Priorities};
 use crate::draw::{Key, Site, Span};
+use crate::engine::{Engine, Event};
 use crate::network::Delivery;
-use crate::simulation::{Event, Simulation, Workload};
 
 #[derive(Clone)]
-pub(crate) struct Traffic<N: Node> {
+pub(crate) struct Traffic {
     nodes: usize,
     /// The bytes per second of each link.
     bandwidth: Option<u64>,
@@ -28,18 +28,18 @@ pub(crate) struct Traffic<N: Node> {
     pub(crate) kinds: Vec<&'static str>,
     /// Cache of known kinds, indexed by the length of the name, compared by pointer.
     cached_kinds: [&'static str; CACHED_KINDS],
-    pool: Option<Pool<N>>,
+    pool: Option<Pool>,
     /// The messages on clogged links, oldest first.
-    held: Vec<Held<N>>,
+    held: Vec<Held>,
 }
 
 /// A message on a clogged link. Its delay begins when the clog ends.
 #[derive(Clone)]
-struct Held<N: Node> {
+struct Held {
     link: usize,
-    packet: PacketId,
+    packet: Packet,
     delivery: Delivery,
-    event: Event<N>,
+    event: Event,
 }
 
 #[derive(Clone, Copy)]
@@ -63,7 +63,7 @@ const LONGEST_BACKLOG: u64 = 1_000_000_000;
 /// A power of two, so that the index is quick to compute.
 const CACHED_KINDS: usize = 16;
 
-impl<N: Node> Traffic<N> {
+impl Traffic {
     /// `None` if the run has nothing for it to do.
     pub(crate) fn new(config: &Config) -> Option<Box<Self>> {
         let is_needed = config.network.bandwidth.is_some()
@@ -139,18 +139,18 @@ impl<N: Node> Traffic<N> {
         now: Time,
         from: NodeId,
         to: NodeId,
-        message: &N::Message,
+        (cluster, message): (&dyn Cluster, Payload),
         delivery: Delivery,
     ) -> Delivery {
         let Delivery::Carried { mut after, mut twin_after } = delivery else { return Delivery::Lost };
-        let kind = message.kind();
+        let kind = cluster.kind(message);
         if self.filters.iter().any(|filter| filter.kind == kind && [from, to].contains(&filter.node)) {
             return Delivery::Lost;
         }
         let link = &mut self.links[(from.0 as usize - 1) * self.nodes + to.0 as usize - 1];
         if let Some(bandwidth) = self.bandwidth {
             let begins = link.free_at.max(now);
-            let takes = (HEADERS + json_length(message)) * 1_000_000_000 / bandwidth;
+            let takes = (HEADERS + cluster.json_length(message)) * 1_000_000_000 / bandwidth;
             let waits = begins.0 + takes - now.0;
             if waits > LONGEST_BACKLOG.max(takes) {
                 return Delivery::Lost;
@@ -173,9 +173,9 @@ impl<N: Node> Traffic<N> {
 /// deliveries the link whose turn it is falls behind all others. So a bug that needs d such orderings is found with a
 /// probability that falls with d, and not with the length of the run.
 #[derive(Clone)]
-struct Pool<N: Node> {
+struct Pool {
     /// The messages of each link, oldest first.
-    links: Vec<VecDeque<Event<N>>>,
+    links: Vec<VecDeque<Event>>,
     priorities: Vec<u64>,
     /// The numbers of the deliveries before which a link falls behind, in descending order.
     change_points: Vec<u64>,
@@ -185,7 +185,7 @@ struct Pool<N: Node> {
     key: Key,
 }
 
-impl<N: Node> Pool<N> {
+impl Pool {
     fn new(config: &Config) -> Option<Self> {
         let priorities = config.network.priorities.as_ref()?;
         Some(Pool {
@@ -199,12 +199,12 @@ impl<N: Node> Pool<N> {
         })
     }
 
-    fn add(&mut self, link: usize, event: Event<N>) {
+    fn add(&mut self, link: usize, event: Event) {
         self.links[link].push_back(event);
         self.waiting += 1;
     }
 
-    fn next(&mut self) -> Option<Event<N>> {
+    fn next(&mut self) -> Option<Event> {
         self.deliveries += 1;
         while self.change_points.last() == Some(&self.deliveries) {
             self.change_points.pop();
@@ -250,47 +250,38 @@ fn drawn_priorities(config: &Config, change_points: u32) -> Vec<u64> {
     (0..u64::from(config.nodes).pow(2)).map(priority).collect()
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Sends a message between nodes over a link that may hold it.
-    pub(crate) fn carry_in_traffic(
-        &mut self,
-        packet: PacketId,
-        from: NodeId,
-        to: NodeId,
-        delivery: Delivery,
-        message: N::Message,
-    ) {
+    pub(crate) fn carry_in_traffic(&mut self, packet: Packet, from: NodeId, to: NodeId, delivery: Delivery) {
         let (now, link) = (self.now, self.links.cuts.index(from, to));
         let Some(traffic) = &mut self.traffic else { return };
-        let mut delivery = traffic.delivery(now, from, to, &message, delivery);
+        let mut delivery = traffic.delivery(now, from, to, (&self.cluster, packet.payload), delivery);
         let is_held = traffic.links[link].clogged_until > now && delivery != Delivery::Lost;
         let is_pooled = traffic.pool.is_some() && delivery != Delivery::Lost;
         if let Some(script) = &mut self.script {
             let at = [from.0.into(), to.0.into(), self.links.lanes[link].sent() - 1];
             match (is_held, is_pooled) {
-                (true, _) => script.hold(packet, at, now),
-                (false, true) => script.pool(packet, at, now, delivery),
+                (true, _) => script.hold(packet.id, at, now),
+                (false, true) => script.pool(packet.id, at, now, delivery),
                 (false, false) => delivery = script.packet(at, delivery),
             }
         }
-        let event = || Event::Arrival(packet, to, Input::Message(from, message));
+        let event = Event::Message(packet, from, to);
         if is_held {
-            return traffic.held.push(Held { link, packet, delivery, event: event() });
+            return traffic.held.push(Held { link, packet, delivery, event });
         }
         match (&mut traffic.pool, delivery) {
             (Some(pool), Delivery::Carried { twin_after, .. }) => {
-                let event = event();
-                let twin = twin_after.map(|after| (after, event.clone()));
                 pool.add(link, event);
                 if pool.waiting == 1 {
                     self.queue.push(pool.next_slot(now), Event::Deliver);
                 }
-                if let Some((after, event)) = twin {
-                    self.carry_twin(packet, after, event);
+                if let Some(after) = twin_after {
+                    self.carry_twin(after, event);
                 }
             }
             _ => {
-                self.carry(packet, delivery, event);
+                self.carry(packet, delivery, || event);
             }
         }
     }
@@ -299,8 +290,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     pub(crate) fn deliver(&mut self) {
         let Some(pool) = self.traffic.as_mut().and_then(|traffic| traffic.pool.as_mut()) else { return };
         let Some(event) = pool.next() else { return };
-        if let (Some(script), Event::Arrival(packet, ..)) = (&mut self.script, &event) {
-            script.unpool(*packet, self.now);
+        if let (Some(script), Some(packet)) = (&mut self.script, event.packet()) {
+            script.unpool(packet.id, self.now);
         }
         if pool.waiting > 0 {
             self.queue.push(pool.next_slot(self.now), Event::Deliver);
@@ -317,9 +308,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         freed.into_iter().for_each(|held| self.release(held));
     }
 
-    fn release(&mut self, Held { packet, delivery, event, .. }: Held<N>) {
+    fn release(&mut self, Held { packet, delivery, event, .. }: Held) {
         if let Some(script) = &mut self.script {
-            script.release(packet, self.now, delivery);
+            script.release(packet.id, self.now, delivery);
         }
         self.carry(packet, delivery, || event);
     }
@@ -330,8 +321,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         std::mem::take(&mut traffic.held).into_iter().for_each(|held| self.release(held));
         for event in traffic.pool.into_iter().flat_map(|pool| pool.links).flatten() {
             let at = self.now.after(self.config.network.to_self);
-            if let (Some(script), Event::Arrival(packet, ..)) = (&mut self.script, &event) {
-                script.unpool(*packet, at);
+            if let (Some(script), Some(packet)) = (&mut self.script, event.packet()) {
+                script.unpool(packet.id, at);
             }
             self.queue.push(at, event);
         }

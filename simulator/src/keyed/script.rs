@@ -3,17 +3,17 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use synod_protocol::{ClientId, Node, NodeId, Observer, PacketId, Time};
+use synod_protocol::{ClientId, NodeId, PacketId, Time};
 
 use super::{ANSWER, Call, Deviation, Draw, Strike, StrikeKind};
 use crate::clock::Clock;
 use crate::config::Config;
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, nanos};
+use crate::engine::{Engine, place};
 use crate::fault_action::FaultAction;
 use crate::nemesis;
 use crate::network::{CLIENT, Delivery};
-use crate::simulation::{Simulation, Workload, place};
 
 /// Where a draw is made: the number of its site, and `a`, `b` and `k` of [`Draw`].
 type Place = (u64, u64, u64, u64);
@@ -280,7 +280,7 @@ fn middle(range: &Range<Duration>) -> u64 {
     nanos(range.start).midpoint(nanos(range.end))
 }
 
-impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
+impl Engine<'_> {
     /// Lets the script decide on the clock of a life that begins.
     pub(crate) fn apply_scripted_clock(&mut self, id: NodeId) {
         let Some(script) = &mut self.script else { return };

@@ -3,7 +3,6 @@
 //!
 //! A run without times may end in a state that breaks no rule and leads nowhere: a node waits for somebody who will never answer. No
 //! step shows that, but clients who ask in vain do.
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer, Place, Violation};
@@ -45,8 +44,14 @@ pub fn in_fair_weather<N: Node, O: Observer<N>>(
     world.set_pace(PACE);
     // A replay goes on like the original run only if the draws do not depend on how the earlier choices came about.
     world.chance = Chance::seeded(1);
-    let mut weather =
-        FairWeather { world, expected, called: BTreeSet::new(), tries: BTreeMap::new(), done: Vec::new() };
+    let clients = expected.clients as usize + 1;
+    let mut weather = FairWeather {
+        world,
+        expected,
+        called: vec![false; clients],
+        tries: vec![0; clients],
+        done: Vec::new(),
+    };
     let liveness = weather.go_on();
     (liveness, weather.done)
 }
@@ -54,10 +59,10 @@ pub fn in_fair_weather<N: Node, O: Observer<N>>(
 struct FairWeather<'a, N: Node, O> {
     world: &'a mut World<N, O>,
     expected: &'a Expected<'a, N>,
-    /// The clients that have made a new call.
-    called: BTreeSet<ClientId>,
+    /// Whether each client has made a new call, by its id.
+    called: Vec<bool>,
     /// How often each client has tried its open call again.
-    tries: BTreeMap<ClientId, u32>,
+    tries: Vec<u32>,
     done: Vec<Action<N>>,
 }
 
@@ -116,7 +121,7 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
 
     /// The clients that have no answer yet, or have not made a new call.
     fn waiting(&self) -> Vec<ClientId> {
-        let waits = |id: &ClientId| self.world.asked_last(*id).is_some() || !self.called.contains(id);
+        let waits = |id: &ClientId| self.world.asked_last(*id).is_some() || !self.called[id.0 as usize];
         (1..=self.expected.clients).map(ClientId).filter(waits).collect()
     }
 
@@ -138,7 +143,7 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
     /// A client asks the next node for what it waits for, or makes a new call.
     fn ask(&mut self, client: ClientId) {
         let nodes = self.world.ids().len() as u32;
-        let tries = self.tries.entry(client).or_default();
+        let tries = &mut self.tries[client.0 as usize];
         *tries += 1;
         if let Some(via) = self.world.asked_last(client)
             && *tries <= MOST_TRIES
@@ -147,7 +152,7 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
             return;
         }
         *tries = 0;
-        self.called.insert(client);
+        self.called[client.0 as usize] = true;
         let (caller, nth) = self.world.next_call(client);
         let mut draws = Draws::new(0, Site::Workload, caller.0.into(), nth);
         let request = (self.expected.request)(caller, nth, &mut draws);

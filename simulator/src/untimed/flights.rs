@@ -1,4 +1,5 @@
 //! Everything that is on its way in a world, by link.
+use std::cmp::Ordering;
 use std::hash::Hash;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, PacketId, Place};
@@ -21,12 +22,37 @@ pub(super) struct Flights<N: Node> {
 /// The flights of each link, in the order of their sending.
 #[derive(Clone, Default)]
 struct List {
-    links: SortedMap<Link, Vec<Flight>>,
+    links: SortedMap<LinkKey, Vec<Flight>>,
     next_ticket: u64,
 }
 
 /// The sender and the receiver.
 pub(super) type Link = (Place, Place);
+
+/// A link that is compared as one number, in the order of its places. Comparing the enums would take a twelfth of a sweep.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct LinkKey(u128, Link);
+
+fn key(link: Link) -> LinkKey {
+    let number = |place| match place {
+        Place::Node(id) => u128::from(id.0),
+        Place::Client(id) => 1 << 32 | u128::from(id.0),
+        Place::Network => 2 << 32,
+    };
+    LinkKey(number(link.0) << 64 | number(link.1), link)
+}
+
+impl Ord for LinkKey {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.0.cmp(&other.0)
+    }
+}
+
+impl PartialOrd for LinkKey {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
 
 #[derive(Clone, Copy)]
 pub(super) struct Flight {
@@ -109,7 +135,7 @@ impl<N: Node> Flights<N> {
 
     /// The flights of a link, oldest first.
     pub(super) fn on(&self, link: Link) -> &[Flight] {
-        self.list.links.get(&link).map_or(&[], Vec::as_slice)
+        self.list.on(link)
     }
 
     /// The address of the oldest flight of a link, by its age.
@@ -162,11 +188,19 @@ impl<N: Node> Flights<N> {
 }
 
 impl List {
+    fn on(&self, link: Link) -> &[Flight] {
+        self.links.get(&key(link)).map_or(&[], Vec::as_slice)
+    }
+
+    fn iter(&self) -> impl Iterator<Item = (&Link, &Vec<Flight>)> {
+        self.links.iter().map(|(LinkKey(_, link), flights)| (link, flights))
+    }
+
     /// Returns the ticket of the flight.
     fn add(&mut self, link: Link, flight: Flight) -> u64 {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
-        self.links.get_or_default(link).push(Flight { ticket, ..flight });
+        self.links.get_or_default(key(link)).push(Flight { ticket, ..flight });
         ticket
     }
 
@@ -190,12 +224,12 @@ impl List {
 
     /// Everything on the same link and of the same kind, newest first.
     fn of_kind(&self, address: &Address) -> impl DoubleEndedIterator<Item = &Flight> {
-        let flights = self.links.get(&(address.from, address.to)).map_or(&[][..], Vec::as_slice);
+        let flights = self.on((address.from, address.to));
         flights.iter().rev().filter(|flight| flight.kind == address.kind)
     }
 
     fn to(&self, node: NodeId) -> Vec<(Address, Flight)> {
-        let links = self.links.iter().filter(|((_, to), _)| *to == Place::Node(node));
+        let links = self.iter().filter(|((_, to), _)| *to == Place::Node(node));
         let flights = links
             .flat_map(|(link, flights)| flights.iter().rev().map(|flight| (flight.address(*link), *flight)));
         flights.collect()
@@ -203,8 +237,7 @@ impl List {
 
     fn since(&self, ticket: u64, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
         let mut all = Vec::new();
-        for (link, flights) in self.links.iter().filter(|(link, flights)| !flights.is_empty() && goes(*link))
-        {
+        for (link, flights) in self.iter().filter(|(link, flights)| !flights.is_empty() && goes(**link)) {
             let newer = flights.iter().rev().take_while(|flight| flight.ticket >= ticket);
             all.extend(newer.map(|flight| (flight.ticket, *link, flight)));
         }
@@ -213,20 +246,19 @@ impl List {
     }
 
     fn any(&self, draw: u64) -> Option<Address> {
-        let all =
-            || self.links.iter().flat_map(|(link, flights)| flights.iter().map(move |flight| (link, flight)));
+        let all = || self.iter().flat_map(|(link, flights)| flights.iter().map(move |flight| (link, flight)));
         let place = draw.checked_rem(all().count() as u64)?;
         all().nth(place as usize).map(|(link, flight)| flight.address(*link))
     }
 
     fn get_mut(&mut self, link: Link, ticket: u64) -> Option<&mut Flight> {
-        let flights = self.links.get_mut(&link)?;
+        let flights = self.links.get_mut(&key(link))?;
         let place = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
         Some(&mut flights[place])
     }
 
     fn take(&mut self, link: Link, ticket: u64) -> Option<Flight> {
-        let flights = self.links.get_mut(&link)?;
+        let flights = self.links.get_mut(&key(link))?;
         let place = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
         Some(flights.remove(place))
     }

@@ -289,10 +289,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     /// The timers that this node has armed, in the order in which they may fire.
     pub(super) fn armed_at(&self, node: NodeId) -> Vec<N::Timer> {
         let timers = self.stations[place(node)].timers.as_slice();
-        // Sorting is a lot of code, and this way it is the same for all algorithms.
-        let mut order: Vec<_> = timers.iter().map(|(_, armed)| armed.earliest).zip(0..timers.len()).collect();
-        order.sort_unstable();
-        order.into_iter().map(|(_, place)| timers[place].0).collect()
+        let order = ascending(timers.iter().map(|(_, armed)| armed.earliest).collect());
+        order.into_iter().map(|place| timers[place].0).collect()
     }
 
     /// The timer that is due first among the nodes that count, and when. Without jitter, a timer is due at the start of its range.
@@ -387,6 +385,13 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         self.next_packet += 1;
         PacketId(self.next_packet - 1)
     }
+}
+
+/// The places of these times in ascending order. A sort is a lot of code, so it is kept out of the generic methods.
+fn ascending(times: Vec<Time>) -> Vec<usize> {
+    let mut order: Vec<_> = times.into_iter().zip(0..).collect();
+    order.sort_unstable();
+    order.into_iter().map(|(_, place)| place).collect()
 }
 
 /// The name of a timer or of a variant, as `Debug` writes it.

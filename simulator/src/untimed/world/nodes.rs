@@ -17,7 +17,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let Flight { ticket, packet, .. } = self.flights.find(address)?;
         let ticket = *ticket;
         if let (None, Place::Node(sender)) = (packet, address.from) {
-            self.let_out(sender, |waiting| waiting.ticket <= ticket);
+            self.let_out(sender, &|waiting| waiting.ticket <= ticket);
         }
         self.flights.take((address.from, address.to), ticket)
     }
@@ -165,7 +165,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
         // Outputs that wait for no record leave now.
         let synced = self.stations[place(id)].synced;
-        self.let_out(id, |waiting| waiting.after_records <= synced);
+        self.let_out(id, &|waiting| waiting.after_records <= synced);
     }
 
     fn output(
@@ -186,7 +186,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
     /// keep their order, so that one can only leave after those before it.
-    fn let_out(&mut self, id: NodeId, leaves: impl Fn(&Waiting) -> bool) {
+    fn let_out(&mut self, id: NodeId, leaves: &dyn Fn(&Waiting) -> bool) {
         while let Some(output) = self.stations[place(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
@@ -227,7 +227,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub(super) fn crash(&mut self, id: NodeId, lose: u64) {
         let station = &self.stations[place(id)];
         let records = station.written() - lose.min(station.unsynced.len() as u64);
-        self.let_out(id, |waiting| waiting.after_records <= records);
+        self.let_out(id, &|waiting| waiting.after_records <= records);
         self.sync(id, records);
         if self.notice.is_some() {
             self.lose_unsendable(id, true);
@@ -249,7 +249,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             let station = &self.stations[place(other)];
             if station.wipes > 0 {
                 self.sync(other, station.written());
-                self.let_out(other, |_| true);
+                self.let_out(other, &|_| true);
             }
         }
         let station = &mut self.stations[place(id)];

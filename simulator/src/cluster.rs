@@ -1,0 +1,148 @@
+//! The border between the engine, which knows no type of an algorithm, and the nodes.
+//!
+//! The engine is compiled once. It refers to messages, requests, answers and timers by numbers, and counts records. Whatever needs
+//! their types is behind [`Cluster`], which is compiled for each algorithm and should therefore stay small.
+use std::ops::Range;
+use std::time::Duration;
+
+use synod_protocol::{Answer, Caller, ClientId, NodeId, PacketId, Place, Time, Violation};
+
+use crate::draw::Draws;
+use crate::store::{Damage, Store};
+use crate::stream::{Plain, Stream};
+
+/// Names a message, request or answer that the cluster keeps. The engine must hand each one to a node or client, or
+/// [free](Cluster::free) it, exactly once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Payload(pub(crate) u32);
+
+/// A payload on its way.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Packet {
+    pub(crate) id: PacketId,
+    pub(crate) payload: Payload,
+}
+
+/// Names a timer. Equal timers have the same id on all nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct TimerId(pub(crate) u32);
+
+/// What a node is handed.
+#[derive(Clone, Copy)]
+pub(crate) enum Input {
+    Packet(Packet),
+    Timer(TimerId),
+    /// The node has a new connection to this peer.
+    Reconnected(NodeId),
+}
+
+/// An effect without its content.
+pub(crate) enum Effect {
+    Send(NodeId, Payload),
+    Reply(Caller, Payload),
+    Persist,
+    SetTimer(TimerId, Range<Duration>),
+    CancelTimer(TimerId),
+    /// An event for observers, or the cancellation of a timer that was never set.
+    Nothing,
+}
+
+/// Says which node takes a step, and when.
+pub(crate) struct Turn<'a> {
+    pub(crate) id: NodeId,
+    pub(crate) now: Time,
+    /// The reading of the node's own clock.
+    pub(crate) clock: Time,
+    /// The seed of the node's next random choice. A step that chooses advances it.
+    pub(crate) choice_seed: &'a mut u64,
+    pub(crate) stream: &'a mut Stream,
+}
+
+/// What a response means for its client.
+pub(crate) struct Response {
+    pub(crate) ends_session: bool,
+    pub(crate) took_effect: bool,
+}
+
+/// What a boot has found on a disk that holds bytes.
+pub(crate) struct ReadBack {
+    /// How many records the disk has, or the violation if they are not those that were written.
+    pub(crate) records: Result<u64, Violation>,
+    pub(crate) was_torn: bool,
+}
+
+/// The nodes, their records, the clients' calls and the observer. Methods that take the [`Stream`] emit a step.
+pub(crate) trait Cluster {
+    /// Lets a node that is up take a step. Returns the number of the step, or `None` if an assertion failed.
+    fn step(&mut self, turn: Turn<'_>, input: Input) -> Option<u64>;
+    /// Boots a node from a disk that was replaced `wipes` times. Returns `false` if an assertion failed.
+    fn boot(&mut self, turn: Turn<'_>, wipes: u64) -> bool;
+    /// Puts the node that has booted into its place, and returns the number of that step. Until then, observers see it as down.
+    fn join(&mut self, turn: Turn<'_>) -> u64;
+    /// Takes the next effect of the last step, and adds it to the hash.
+    fn next_effect(&mut self, id: NodeId, stream: &mut Stream) -> Option<Effect>;
+    /// Says whether the effect with this index is a send that waits for no record.
+    fn is_early(&self, effect: u32) -> bool;
+    /// Counts the outputs of the last step, if it writes a record.
+    fn outputs_if_it_writes(&self) -> Option<u64>;
+    /// Shows the observer a step whose content needs no type.
+    fn emit(&mut self, stream: &mut Stream, now: Time, place: Place, what: Plain<'_>);
+
+    /// Takes a node down. Its disk keeps the records up to this number.
+    fn crash(&mut self, id: NodeId, records: u64);
+    /// Makes the next boot of a node that is down rely on its disk alone.
+    fn forget_crashed(&mut self, id: NodeId);
+    /// Empties the disk of a node that is down.
+    fn wipe(&mut self, id: NodeId);
+    /// Encodes the newest record of the node.
+    fn write_newest(&self, id: NodeId, store: &mut Store);
+    /// Replaces the records of a node that is down by those that its disk decodes to.
+    fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage>;
+
+    fn copy(&mut self, payload: Payload) -> Payload;
+    fn free(&mut self, payload: Payload);
+    /// The kind of a message.
+    fn kind(&self, payload: Payload) -> &'static str;
+    /// The length of a message as JSON.
+    fn json_length(&self, payload: Payload) -> u64;
+    /// Says whether an answer is a result, and not a redirection.
+    fn is_result(&self, payload: Payload) -> bool;
+    fn describe_timer(&self, timer: TimerId) -> String;
+    /// Frees the ids of the timers for which `is_used` has no `true`.
+    fn keep_timers(&mut self, is_used: &[bool]);
+
+    /// Draws a new call from the workload. Calls are numbered from 0.
+    fn begin_call(&mut self, client: ClientId, number: u64, now: Time, draws: &mut Draws);
+    /// Makes the packet for a try of a call.
+    fn try_call(
+        &mut self,
+        stream: &mut Stream,
+        now: Time,
+        call: usize,
+        caller: Caller,
+        id: PacketId,
+    ) -> Packet;
+    /// Hands an answer to the client of a call.
+    fn answer(
+        &mut self,
+        stream: &mut Stream,
+        now: Time,
+        call: usize,
+        caller: Caller,
+        packet: Packet,
+    ) -> Answer<Response>;
+    /// Notes whether a call without a result may have reached a node.
+    fn settle(&mut self, call: usize, reached: bool);
+
+    /// The nodes at which half of the strikes are aimed.
+    fn favourites(&self) -> Vec<NodeId>;
+    /// Says whether the node is up, and has joined the cluster.
+    fn is_whole(&self, id: NodeId) -> bool;
+    /// What the node still has to finish, if it is up and does not lie.
+    fn unsettled(&self, id: NodeId) -> Option<String>;
+    fn must_converge(&self) -> bool;
+    /// What is wrong with the correct nodes together.
+    fn disagreement(&self) -> Option<String>;
+    /// Finds a node for which a predicate of the scenario holds. For an unknown name, the error has the known ones.
+    fn predicate(&self, name: &str) -> Result<Option<NodeId>, Vec<&'static str>>;
+}

@@ -1,0 +1,271 @@
+//! The engine: the state of a run that has no type of an algorithm, and the main loop, which takes the next event and handles it.
+use std::time::Duration;
+
+use synod_protocol::{Caller, NodeId, Place, Time, Violation};
+
+use crate::client::Clients;
+use crate::cluster::{Cluster, Packet, TimerId};
+use crate::config::Config;
+use crate::connections::Connections;
+use crate::draw::{Span, nanos};
+use crate::keyed::Script;
+use crate::nemesis::{FaultSource, Nemesis};
+use crate::network::Links;
+use crate::outcome::{Counts, Liveness};
+use crate::phase::Phase;
+use crate::queue::{Queue, QueueKind};
+use crate::server::Server;
+use crate::stall::Stalls;
+use crate::stream::{Plain, Stream};
+use crate::traffic::Traffic;
+
+/// The state of a run, with the nodes of any algorithm. Its methods are not generic, so they are compiled once, in this crate.
+pub(crate) type Engine<'a> = State<dyn Cluster + 'a>;
+
+/// The state of a run. A reference to it coerces to one to an [`Engine`], because the cluster is the last field.
+#[derive(Clone)]
+pub(crate) struct State<C: ?Sized> {
+    pub(crate) config: Config,
+    pub(crate) now: Time,
+    /// How many events in a row happened at this same time.
+    standstill: u64,
+    pub(crate) queue: Queue<Event>,
+    pub(crate) stream: Stream,
+    pub(crate) phase: Phase,
+    pub(crate) liveness: Liveness,
+    pub(crate) counts: Counts,
+
+    pub(crate) servers: Vec<Server>,
+    pub(crate) sync: Span,
+    pub(crate) slow_sync: Span,
+    pub(crate) clock_bound: Option<Duration>,
+    /// A timer with this id or a greater one makes the engine free the ids that are not in use.
+    pub(crate) timer_limit: u32,
+
+    pub(crate) links: Links,
+    pub(crate) traffic: Option<Box<Traffic>>,
+    pub(crate) connections: Option<Box<Connections>>,
+    pub(crate) clients: Clients,
+
+    pub(crate) nemesis: Nemesis,
+    /// Says which nodes may fail, but never for good.
+    pub(crate) comes_back: fn(NodeId) -> bool,
+    pub(crate) stalls: Stalls,
+    /// Records the draws of the run, or replaces them.
+    pub(crate) script: Option<Box<Script>>,
+
+    pub(crate) cluster: C,
+}
+
+/// An event in the queue. Its tag takes a whole word, so that an event is moved in whole words: a processor that stores odd
+/// pieces cannot load them again at once.
+#[derive(Clone, Copy)]
+#[repr(u64)]
+pub(crate) enum Event {
+    /// A message from the first node arrives at the second.
+    Message(Packet, NodeId, NodeId),
+    /// A request arrives at the node that its caller names.
+    Request(Packet, Caller),
+    /// An answer arrives at a client.
+    Answer(Packet, Caller),
+    Timer(NodeId, TimerId),
+    /// A sync ends that was begun in this life of the node.
+    Synced(NodeId, u64),
+    /// The alarm of the client in this slot rings.
+    Client(u32),
+    /// A node boots, perhaps after this strike took it down.
+    Boot(NodeId, Option<FaultSource>),
+    /// A node crashes if it is still in this life, and a crash is pending or it is in a crash loop.
+    Crash(NodeId, u64),
+    Strike(FaultSource),
+    /// A fault that comes and goes does so.
+    Beat(FaultSource),
+    StrikeEnds(FaultSource),
+    /// A slow node finishes a step of the slow phase with this number.
+    StepDone(NodeId, u64),
+    /// The next message by priority is delivered.
+    Deliver,
+    /// The scenario ends all faults.
+    Heal,
+    SafetyEnds,
+    LivenessEnds,
+    CheckSettled,
+    /// A node tries to connect to this peer again.
+    Connect(NodeId, NodeId),
+    /// The next call of an open loop is due.
+    Offer,
+}
+
+impl Event {
+    pub(crate) fn packet(mut self) -> Option<Packet> {
+        self.packet_mut().copied()
+    }
+
+    pub(crate) fn packet_mut(&mut self) -> Option<&mut Packet> {
+        match self {
+            Event::Message(packet, ..) | Event::Request(packet, _) | Event::Answer(packet, _) => Some(packet),
+            _ => None,
+        }
+    }
+}
+
+/// The property that a run violates in which a node keeps time from passing, by timers of no length that it sets for ever.
+pub const STANDSTILL: &str = "Time goes on";
+
+/// A run ends after so many events at one time.
+const MAX_AT_ONCE: u64 = 100_000;
+
+impl<C> State<C> {
+    pub(crate) fn new(config: Config, script: Option<Box<Script>>, cluster: C) -> Self {
+        State {
+            now: Time::ZERO,
+            standstill: 0,
+            queue: Queue::new(QueueKind::default()),
+            stream: Stream::new(config.seed),
+            phase: Phase::Safety,
+            liveness: Liveness::NotJudged,
+            counts: Counts::default(),
+            servers: Server::all(&config),
+            sync: Span::new(&config.disk.sync),
+            slow_sync: Span::new(&config.disk.slow_sync),
+            clock_bound: None,
+            timer_limit: crate::steps::MIN_TIMER_LIMIT,
+            links: Links::new(&config),
+            traffic: if script.is_some() { Some(Traffic::always(&config)) } else { Traffic::new(&config) },
+            connections: None,
+            clients: Clients::new(&config),
+            nemesis: Nemesis::new(),
+            comes_back: |_| false,
+            stalls: Stalls::default(),
+            script,
+            config,
+            cluster,
+        }
+    }
+}
+
+impl Engine<'_> {
+    /// Queues the first events. `notice` is the kind of the message that reports a new connection, if the nodes ask for links like TCP.
+    pub(crate) fn start(&mut self, clock_bound: Option<Duration>, notice: Option<&'static str>) {
+        self.clock_bound = clock_bound;
+        self.connections = notice.map(|notice| Connections::new(notice, self.config.nodes));
+        for sentence in self.config.liars.plan.untimed().sentences() {
+            self.announce(sentence);
+        }
+        for id in (1..=self.config.nodes).map(NodeId) {
+            self.queue.push(Time::ZERO, Event::Boot(id, None));
+        }
+        self.queue.push(Time(nanos(self.config.safety)), Event::SafetyEnds);
+        self.start_clients();
+        self.start_nemesis();
+    }
+
+    pub(crate) fn move_to(&mut self, kind: QueueKind) {
+        let queue = std::mem::replace(&mut self.queue, Queue::new(QueueKind::Tree));
+        self.queue = queue.moved_to(kind, |event, ticket| {
+            let alarm = match *event {
+                Event::Client(slot) => Some(self.clients.alarm(slot)),
+                Event::Timer(id, timer) => self.servers[place(id)].timers.alarm(timer),
+                _ => None,
+            };
+            alarm.into_iter().for_each(|alarm| alarm.moved(ticket));
+        });
+    }
+
+    pub(crate) fn run(&mut self) {
+        while self.step() {}
+    }
+
+    /// Handles the next event, with everything that follows from it at the same time. Returns `false` when the run is over.
+    pub(crate) fn step(&mut self) -> bool {
+        if self.stream.has_failed() || matches!(self.phase, Phase::Over) {
+            return false;
+        }
+        let (at, Some(event)) = self.queue.pop() else { return false };
+        self.standstill = if at == self.now { self.standstill + 1 } else { 0 };
+        self.now = at;
+        if self.standstill > MAX_AT_ONCE && self.standstill - MAX_AT_ONCE > self.stalls.released {
+            self.report_standstill(event);
+            return false;
+        }
+        // Most events are messages. The functions for all others are not inlined, so that a message needs no large stack frame.
+        match event {
+            Event::Message(packet, from, to) => self.message_arrives(packet, from, to),
+            Event::Request(packet, caller) => self.request_arrives(packet, caller),
+            Event::Answer(packet, caller) => self.answered(packet, caller),
+            Event::Timer(id, timer) => self.timer_due(id, timer),
+            Event::Synced(id, life) => self.synced(id, life),
+            Event::Client(slot) => self.client_wakes(slot),
+            Event::Boot(id, source) => self.boot_after_strike(id, source),
+            Event::Crash(id, life) => self.crash_if_pending(id, life),
+            Event::Strike(source) => self.strike(source),
+            Event::Beat(source) => self.beat(source),
+            Event::StrikeEnds(source) => self.end_strike(source),
+            Event::StepDone(id, number) => self.step_done(id, number),
+            Event::Deliver => self.deliver(),
+            Event::Heal => self.heal(),
+            Event::SafetyEnds => self.end_safety(),
+            Event::LivenessEnds => self.end_liveness(),
+            Event::CheckSettled => self.check_settled(),
+            Event::Connect(id, peer) => self.connect(id, peer),
+            Event::Offer => self.offer(),
+        }
+        if self.nemesis.waiting_rules > 0 {
+            self.check_predicates();
+        }
+        !self.stream.has_failed() && !matches!(self.phase, Phase::Over)
+    }
+
+    #[cold]
+    fn report_standstill(&mut self, next: Event) {
+        let next = match next {
+            Event::Timer(id, timer) => format!("{} fires at {id}", self.cluster.describe_timer(timer)),
+            Event::Message(packet, from, to) => {
+                format!("{} {from} → {to}", self.cluster.kind(packet.payload))
+            }
+            _ => "something around the nodes".to_owned(),
+        };
+        let at = self.now;
+        let story =
+            format!("{MAX_AT_ONCE} events in a row happened at {at}, and this one comes next: {next}");
+        self.stream.fail(Violation::new(STANDSTILL, story));
+    }
+
+    #[inline]
+    pub(crate) fn emit(&mut self, place: Place, what: Plain<'_>) {
+        self.stream.hash_plain(self.now, place, what);
+        self.cluster.emit(&mut self.stream, self.now, place, what);
+    }
+
+    #[inline]
+    pub(crate) fn is_up(&self, id: NodeId) -> bool {
+        self.servers[place(id)].is_up
+    }
+
+    /// Completes the counts at the end of the run, when the cluster keeps so many payloads. Returns the scenario's rules that never hit a
+    /// node.
+    pub(crate) fn finish(&mut self, payloads: usize) -> Vec<usize> {
+        let in_flight = self.packets_in_flight();
+        let waiting: usize = self.servers.iter().map(|server| server.outputs.len()).sum();
+        debug_assert!(
+            self.stream.has_failed() || payloads == in_flight + waiting,
+            "each payload is in a packet or waits for a disk"
+        );
+        (self.counts.in_flight, self.counts.steps) = (in_flight as u64, self.stream.number());
+        self.settle_open_calls();
+        self.nemesis.idle_rules(self.config.scenario.as_ref().map_or(0, |scenario| scenario.rules.len()))
+    }
+
+    fn packets_in_flight(&self) -> usize {
+        let events = self.queue.iter().chain(self.servers.iter().flat_map(Server::inbox));
+        events.filter_map(|event| event.packet()).count()
+            + self.traffic.as_ref().map_or(0, |traffic| traffic.waiting())
+            + self.connections.as_ref().map_or(0, |connections| connections.held.len())
+    }
+}
+
+/// The index of a node in the lists of nodes and servers.
+#[inline]
+pub(crate) fn place(id: NodeId) -> usize {
+    id.0 as usize - 1
+}

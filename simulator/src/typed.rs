@@ -1,0 +1,422 @@
+//! The part of a simulation that has the types of an algorithm. It keeps what the engine only names, and calls the handlers.
+use std::borrow::Cow;
+use std::collections::VecDeque;
+use std::mem::ManuallyDrop;
+
+use synod_protocol::{
+    self as protocol, Answer, Caller, ClientCall, ClientId, Effects, Message, Node, NodeId, Nodes, Observer,
+    PacketId, Place, Step, Time, What,
+};
+use synod_runtime_log::codec;
+
+use crate::assertion::{handed, inside_node, violation};
+use crate::cluster::{Cluster, Effect, Input, Packet, Payload, ReadBack, Response, TimerId, Turn};
+use crate::config::Config;
+use crate::draw::Draws;
+use crate::engine::place;
+use crate::scenario::Predicates;
+use crate::simulation::{Disagreement, Workload};
+use crate::store::{Damage, Store};
+use crate::stream::{Plain, Stream};
+
+mod payloads;
+mod records;
+mod timer_ids;
+
+use payloads::{Content, Payloads};
+use records::Records;
+use timer_ids::TimerIds;
+
+#[derive(Clone)]
+pub(crate) struct Typed<N: Node, W, O> {
+    pub(crate) config: N::Config,
+    pub(crate) hooks: Hooks<N>,
+    pub(crate) observed: Observed<N, O>,
+    /// A node between its boot and the step that reports it.
+    booted: Option<(N, N::View)>,
+    /// The list into which a node writes the effects of its step. It is kept, so that a step allocates none.
+    effects: Effects<N>,
+    /// The effects of the last step that the engine has not taken yet.
+    pending: VecDeque<protocol::Effect<N>>,
+    records: Vec<Records<N>>,
+    pub(crate) payloads: Payloads<N>,
+    timers: TimerIds<N::Timer>,
+    /// The message that tells a node of a new connection, if the nodes ask for links like TCP.
+    pub(crate) notice: Option<N::Message>,
+    workload: W,
+    pub(crate) calls: Vec<ClientCall<N>>,
+}
+
+/// Functions by which the caller describes its algorithm.
+#[derive(Clone)]
+pub(crate) struct Hooks<N: Node> {
+    pub(crate) favourite: fn(&N) -> bool,
+    pub(crate) is_whole: fn(&N) -> bool,
+    pub(crate) unsettled: fn(&N) -> Option<String>,
+    pub(crate) disagreement: Option<Disagreement<N>>,
+    pub(crate) takes_effect: fn(&N::Response) -> bool,
+    pub(crate) ends_session: fn(&N::Response) -> bool,
+    pub(crate) predicates: Predicates<N>,
+}
+
+/// The nodes and their observer.
+#[derive(Clone)]
+pub(crate) struct Observed<N, O> {
+    /// `None`: the node is down.
+    pub(crate) nodes: Vec<Option<N>>,
+    /// The places of the liars, as bits.
+    liars: u32,
+    pub(crate) observer: O,
+}
+
+impl<N: Node, O: Observer<N>> Observed<N, O> {
+    pub(crate) fn nodes(&self) -> Nodes<'_, N> {
+        Nodes::new(&self.nodes).with_liars(self.liars)
+    }
+
+    /// Shows the observer a step that was hashed. After a violation nothing is shown, because the run ends there.
+    #[inline]
+    fn show(&mut self, stream: &mut Stream, step: &Step<'_, N>) {
+        if stream.has_failed() {
+            return;
+        }
+        if let Some(index) = stream.advance(self.nodes.len()) {
+            stream.hash_state(&self.nodes.get(index));
+        }
+        if let Err(violation) = self.observer.observe(step, Nodes::new(&self.nodes).with_liars(self.liars)) {
+            stream.fail(violation);
+        }
+    }
+
+    /// Reports the random choices of the step that a node has just taken.
+    #[cold]
+    fn chose(&mut self, turn: &mut Turn<'_>, effects: &Effects<N>) {
+        *turn.choice_seed = effects.choice_seed();
+        let what = Plain::Chose { choices: effects.choices() };
+        turn.stream.hash_plain(turn.now, Place::Node(turn.id), what);
+        self.show_plain(turn.stream, turn.now, Place::Node(turn.id), what);
+    }
+
+    #[inline]
+    fn show_plain(&mut self, stream: &mut Stream, at: Time, place: Place, what: Plain<'_>) {
+        // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would take time in each step.
+        let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.typed() });
+        self.show(stream, &step);
+    }
+}
+
+impl<N: Node, W, O> Typed<N, W, O> {
+    pub(crate) fn new(run: &Config, config: N::Config, workload: W, observer: O) -> Self {
+        let (mut nodes, mut records) = (Vec::new(), Vec::new());
+        for _ in 0..run.nodes {
+            nodes.push(None);
+            records.push(Records::default());
+        }
+        let mut effects = Effects::default();
+        effects.set_liars(&run.liars.plan);
+        Typed {
+            notice: N::reconnected(&config),
+            config,
+            hooks: Hooks {
+                favourite: |_| false,
+                is_whole: |_| true,
+                unsettled: |_| None,
+                disagreement: None,
+                takes_effect: |_| true,
+                ends_session: |_| false,
+                predicates: Predicates::default(),
+            },
+            observed: Observed { nodes, liars: run.liars.plan.bits(), observer },
+            booted: None,
+            effects,
+            pending: VecDeque::new(),
+            records,
+            payloads: Payloads::default(),
+            timers: TimerIds::default(),
+            workload,
+            calls: Vec::new(),
+        }
+    }
+
+    #[inline]
+    fn take_effects(&mut self) {
+        for effect in self.effects.drain_with_early().0 {
+            self.pending.push_back(effect);
+        }
+    }
+}
+
+impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
+    fn step(&mut self, mut turn: Turn<'_>, input: Input) -> Option<u64> {
+        let (id, at, clock) = (turn.id, turn.now, turn.clock);
+        let made;
+        let (packet, input) = match input {
+            Input::Packet(packet) => (Some(packet), self.payloads.input(packet.payload)),
+            Input::Timer(timer) => {
+                made = protocol::Input::Timer(self.timers.timer(timer));
+                (None, &made)
+            }
+            Input::Reconnected(peer) => {
+                made = protocol::Input::Message(peer, self.notice.clone()?);
+                (None, &made)
+            }
+        };
+        let (node, effects) = (self.observed.nodes[place(id)].as_mut()?, &mut self.effects);
+        effects.seed_choices(*turn.choice_seed);
+        effects.set_place(id);
+        let view = inside_node(|| {
+            effects.step(clock, node, input);
+            node.view()
+        });
+        if !effects.choices().is_empty() {
+            self.observed.chose(&mut turn, effects);
+        }
+        let view = match view {
+            Ok(view) => view,
+            Err(assertion) => {
+                turn.stream.fail(violation(id, at, &handed(&self.observed.observer, input), &assertion));
+                return None;
+            }
+        };
+        let (number, effects, packet_id) = (turn.stream.number(), effects.as_slice(), packet.map(|it| it.id));
+        if let Some(hash) = turn.stream.hash_of_step() {
+            hash.handled(at, id, clock, packet_id, effects.len());
+            if let protocol::Input::Timer(timer) = input {
+                hash.add(timer);
+            }
+        }
+        let (input, effects) = (Cow::Borrowed(input), Cow::Borrowed(effects));
+        let what = What::Handled { clock, packet: packet_id, input, effects, view };
+        self.observed.show(turn.stream, &Step { number, at, place: Place::Node(id), what });
+        if let Some(packet) = packet {
+            self.payloads.free(packet.payload);
+        }
+        self.take_effects();
+        Some(number)
+    }
+
+    fn boot(&mut self, mut turn: Turn<'_>, wipes: u64) -> bool {
+        let (id, clock, effects) = (turn.id, turn.clock, &mut self.effects);
+        let records = &mut self.records[place(id)];
+        let crashed = records.crashed.take();
+        effects.set_disk(wipes);
+        effects.seed_choices(*turn.choice_seed);
+        let booted = inside_node(|| {
+            let durable = records.fold();
+            let node = match crashed {
+                Some((node, lost)) => effects.boot_again(clock, (node, &lost), id, &self.config, durable),
+                None => effects.boot(clock, id, &self.config, durable.clone()),
+            };
+            let view = node.view();
+            (node, view)
+        });
+        if !effects.choices().is_empty() {
+            self.observed.chose(&mut turn, effects);
+        }
+        match booted {
+            Ok(booted) => self.booted = Some(booted),
+            Err(assertion) => turn.stream.fail(violation(id, turn.now, "booting", &assertion)),
+        }
+        self.booted.is_some()
+    }
+
+    fn join(&mut self, Turn { id, now: at, clock, stream, .. }: Turn<'_>) -> u64 {
+        let (node, view) = self.booted.take().expect("the node has booted");
+        self.observed.nodes[place(id)] = Some(node);
+        let (number, effects, disk) =
+            (stream.number(), self.effects.as_slice(), &mut self.records[place(id)]);
+        let records = disk.written();
+        if let Some(hash) = stream.hash_of_step() {
+            hash.booted(at, id, clock, records, effects.len());
+        }
+        let what = What::Booted { clock, records, effects: effects.into(), view, durable: Some(disk.fold()) };
+        self.observed.show(stream, &Step { number, at, place: Place::Node(id), what });
+        self.take_effects();
+        number
+    }
+
+    fn next_effect(&mut self, id: NodeId, stream: &mut Stream) -> Option<Effect> {
+        let hash = stream.hash();
+        Some(match self.pending.pop_front()? {
+            protocol::Effect::Send(to, message) => {
+                hash.sends(to, &message);
+                Effect::Send(to, self.payloads.keep(Content::Input(protocol::Input::Message(id, message))))
+            }
+            protocol::Effect::Reply(caller, answer) => {
+                hash.replies(caller, &answer);
+                Effect::Reply(caller, self.payloads.keep(Content::Answer(answer)))
+            }
+            protocol::Effect::Persist(record) => {
+                hash.persists(&record);
+                self.records[place(id)].write(record);
+                Effect::Persist
+            }
+            protocol::Effect::SetTimer(timer, after) => {
+                hash.sets_timer(timer, &after);
+                Effect::SetTimer(self.timers.id(timer), after)
+            }
+            protocol::Effect::CancelTimer(timer) => {
+                hash.cancels_timer(timer);
+                self.timers.find(timer).map_or(Effect::Nothing, Effect::CancelTimer)
+            }
+            protocol::Effect::Event(event) => {
+                hash.notes(&event);
+                Effect::Nothing
+            }
+        })
+    }
+
+    fn is_early(&self, effect: u32) -> bool {
+        self.effects.is_early(effect as usize)
+    }
+
+    fn outputs_if_it_writes(&self) -> Option<u64> {
+        let (mut outputs, mut writes) = (0, false);
+        for effect in &self.pending {
+            outputs += u64::from(effect.is_output());
+            writes |= matches!(effect, protocol::Effect::Persist(_));
+        }
+        writes.then_some(outputs)
+    }
+
+    fn emit(&mut self, stream: &mut Stream, now: Time, place: Place, what: Plain<'_>) {
+        self.observed.show_plain(stream, now, place, what);
+    }
+
+    fn crash(&mut self, id: NodeId, records: u64) {
+        self.records[place(id)].crash(self.observed.nodes[place(id)].take(), records);
+    }
+
+    fn forget_crashed(&mut self, id: NodeId) {
+        self.records[place(id)].crashed = None;
+    }
+
+    fn wipe(&mut self, id: NodeId) {
+        self.records[place(id)] = Records::default();
+    }
+
+    fn write_newest(&self, id: NodeId, store: &mut Store) {
+        store.write(self.records[place(id)].newest());
+    }
+
+    fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage> {
+        self.records[place(id)].read_back(id, store, verified)
+    }
+
+    fn copy(&mut self, payload: Payload) -> Payload {
+        self.payloads.keep(self.payloads.get(payload).clone())
+    }
+
+    fn free(&mut self, payload: Payload) {
+        self.payloads.free(payload);
+    }
+
+    fn kind(&self, payload: Payload) -> &'static str {
+        self.payloads.message(payload).kind()
+    }
+
+    fn json_length(&self, payload: Payload) -> u64 {
+        codec::json_length(self.payloads.message(payload))
+    }
+
+    fn is_result(&self, payload: Payload) -> bool {
+        matches!(self.payloads.answer(payload), Answer::Done(_))
+    }
+
+    fn describe_timer(&self, timer: TimerId) -> String {
+        format!("{:?}", self.timers.timer(timer))
+    }
+
+    fn keep_timers(&mut self, is_used: &[bool]) {
+        self.timers.keep(is_used);
+    }
+
+    fn begin_call(&mut self, client: ClientId, number: u64, now: Time, draws: &mut Draws) {
+        let request = self.workload.next_after(client, number, draws, &self.calls);
+        self.calls.push(ClientCall { client, number, request, called: now, returned: None, reached: true });
+    }
+
+    fn try_call(
+        &mut self,
+        stream: &mut Stream,
+        at: Time,
+        call: usize,
+        caller: Caller,
+        id: PacketId,
+    ) -> Packet {
+        let request = &self.calls[call].request;
+        if let Some(hash) = stream.hash_of_step() {
+            hash.called(at, id, caller);
+            hash.add(request);
+        }
+        let what = What::Called { packet: id, caller, request: Cow::Borrowed(request) };
+        let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
+        self.observed.show(stream, &ManuallyDrop::new(step));
+        let payload = self.payloads.keep(Content::Input(protocol::Input::Request(caller, request.clone())));
+        Packet { id, payload }
+    }
+
+    fn answer(
+        &mut self,
+        stream: &mut Stream,
+        at: Time,
+        call: usize,
+        caller: Caller,
+        packet: Packet,
+    ) -> Answer<Response> {
+        let answer = self.payloads.answer(packet.payload);
+        if let Some(hash) = stream.hash_of_step() {
+            hash.returned(at, packet.id, caller);
+        }
+        let what = What::Returned { packet: packet.id, caller, answer: Cow::Borrowed(answer) };
+        let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
+        self.observed.show(stream, &ManuallyDrop::new(step));
+        let answer = match answer {
+            Answer::Done(response) => {
+                self.calls[call].returned = Some((at, response.clone()));
+                let ends_session = (self.hooks.ends_session)(response);
+                Answer::Done(Response { ends_session, took_effect: (self.hooks.takes_effect)(response) })
+            }
+            Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
+        };
+        self.payloads.free(packet.payload);
+        answer
+    }
+
+    fn settle(&mut self, call: usize, reached: bool) {
+        self.calls[call].reached = reached;
+    }
+
+    fn favourites(&self) -> Vec<NodeId> {
+        let mut favourites = Vec::new();
+        for (id, node) in self.observed.nodes().iter() {
+            if (self.hooks.favourite)(node) {
+                favourites.push(id);
+            }
+        }
+        favourites
+    }
+
+    fn is_whole(&self, id: NodeId) -> bool {
+        self.observed.nodes().get(id).is_some_and(self.hooks.is_whole)
+    }
+
+    fn unsettled(&self, id: NodeId) -> Option<String> {
+        (self.hooks.unsettled)(self.observed.nodes().correct().get(id)?)
+    }
+
+    fn must_converge(&self) -> bool {
+        self.hooks.disagreement.is_some()
+    }
+
+    fn disagreement(&self) -> Option<String> {
+        self.hooks.disagreement?(self.observed.nodes().correct())
+    }
+
+    fn predicate(&self, name: &str) -> Result<Option<NodeId>, Vec<&'static str>> {
+        match self.hooks.predicates.get(name) {
+            Some(holds) => Ok(holds(self.observed.nodes())),
+            None => Err(self.hooks.predicates.names()),
+        }
+    }
+}
