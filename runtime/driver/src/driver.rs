@@ -1,329 +1,205 @@
-//! One node, its timers, and its outputs that wait for the disk.
-use std::{
-    borrow::Cow,
-    collections::{BTreeMap, VecDeque},
-    io,
-    ops::Range,
-    sync::Arc,
-    time::Duration,
-};
+//! The driver of one node: its packets, and its outputs that wait for the disk. It knows no type of an algorithm.
+use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
-use synod_protocol::{
-    Answer, Caller, Durable, Effect, Effects, Event, Input, Keys, Loss, Message, Node, NodeId, PacketId,
-    Place, Step, Time, What,
-};
-use synod_runtime_log::{Replay, codec, frame};
+use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
+use synod_runtime_log::frame;
 
 use crate::{
-    Boot, Context, Encode, EncodeParts, Machine, Parcel, Recorder, Status, Tracer, Unbooted, Wire,
+    Boot, Context, Encode, EncodeParts, Machine, Parcel, Status, Wire,
     fragments::{self, Fragments},
-    keeper::Keeper,
+    hosted::{AnyAnswer, AnyMessage, Booting, Effects, Hosted, Input, Plain, Steps},
     packet,
 };
 
 /// A node that keeps itself busy lets the server read its sockets after so many steps.
 const STEPS_PER_TICK: usize = 64;
 
-/// All that a real node has to know of its algorithm.
-pub struct Setup<N: Node> {
-    pub config: N::Config,
-    /// Says whether the node leads, for displays and metrics.
-    pub leads: fn(&N) -> bool,
-    pub tracer: Option<Box<dyn Tracer<N>>>,
-}
-
-impl<N: Node> Setup<N> {
-    /// Hides the node's types.
-    pub fn unbooted(self) -> Box<dyn Unbooted> {
-        Box::new(Replaying { setup: self, durable: N::Durable::default(), origin: Time::ZERO, keys: None })
-    }
-}
-
-pub(crate) struct Replaying<N: Node> {
-    pub(crate) setup: Setup<N>,
-    pub(crate) durable: N::Durable,
-    /// The reading of the node's clock at its boot.
-    pub(crate) origin: Time,
-    pub(crate) keys: Option<Arc<dyn Keys>>,
-}
-
-impl<N: Node> Replay for Replaying<N> {
-    fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
-        codec::read(content).map(|durable| self.durable = durable)
-    }
-
-    fn record(&mut self, content: &[u8]) -> Result<(), String> {
-        codec::read(content).map(|record| {
-            let record = N::expanded(&self.durable, record);
-            self.durable.apply(&record);
-        })
-    }
-}
-
-impl<N: Node> Unbooted for Replaying<N> {
-    fn set_keys(&mut self, keys: Arc<dyn Keys>) {
-        self.keys = Some(keys);
-    }
-
-    fn set_wall_clock(&mut self, at_boot: Time) {
-        self.origin = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
-    }
-
-    fn needs_connections(&self) -> bool {
-        N::reconnected(&self.setup.config).is_some()
-    }
-
-    fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
-        let Replaying { setup: Setup { config, leads, tracer }, durable, origin, keys } = *self;
-        let Boot { id, life, disk, records, seed, recorder } = boot;
-        let mut effects = Effects::default();
-        effects.set_disk(disk);
-        keys.into_iter().for_each(|keys| effects.set_keys(keys));
-        let mut chance = Xoshiro256PlusPlus::seed_from_u64(!seed);
-        effects.seed_choices(chance.random());
-        let node = effects.boot(origin, id, &config, durable.clone());
-        let mut driver = Driver {
-            id,
-            life,
-            origin,
-            node,
-            leads,
-            has_led: false,
-            elections_won: 0,
-            events: Vec::new(),
-            effects,
-            keeper: Keeper::start(durable),
-            fragments: Fragments::default(),
-            frames: Vec::new(),
-            written: records,
-            synced: records,
-            outputs: VecDeque::new(),
-            to_itself: VecDeque::new(),
-            timers: BTreeMap::new(),
-            rng: Xoshiro256PlusPlus::seed_from_u64(seed),
-            chance,
-            sequence: 0,
-            steps: Steps { next: 0, now: Time::ZERO, recorder, tracer },
-        };
-        driver.report_choices();
-        let cause = driver.steps.next;
-        driver.steps.emit(Place::Node(id), None, || What::Booted {
-            clock: origin,
-            records,
-            effects: driver.effects.as_slice().into(),
-            view: driver.node.view(),
-            durable: None,
-        });
-        driver.carry_out(cause, wire);
-        Box::new(driver)
-    }
-}
-
-struct Driver<N: Node> {
-    id: NodeId,
+pub(crate) struct Driver {
     life: u64,
     /// The reading of the node's clock at its boot.
     origin: Time,
-    node: N,
-    leads: fn(&N) -> bool,
+    node: Box<dyn Hosted>,
     /// The node led after its last step.
     has_led: bool,
     elections_won: u64,
-    events: Vec<(&'static str, u64)>,
-    effects: Effects<N>,
-    keeper: Keeper<N::Durable>,
+    asked: Asked,
     fragments: Fragments,
-    /// The records that the server has not taken yet.
-    frames: Vec<u8>,
-    written: u64,
     synced: u64,
-    /// Outputs that wait, oldest first, each with the number of records before it.
-    outputs: VecDeque<(u64, Output<N>)>,
-    to_itself: VecDeque<(PacketId, Option<Context>, N::Message)>,
-    timers: BTreeMap<N::Timer, Time>,
-    rng: Xoshiro256PlusPlus,
+    /// Outputs that wait, oldest first.
+    waiting: VecDeque<Output>,
+    to_itself: VecDeque<(PacketId, Option<Context>, Box<dyn AnyMessage>)>,
     /// Seeds the random choices of each step.
     chance: Xoshiro256PlusPlus,
     /// How many packets were made in this life.
     sequence: u64,
-    steps: Steps<N>,
+    steps: Steps,
+}
+
+/// What the node has asked for.
+struct Asked {
+    /// The number of the last step.
+    cause: u64,
+    /// The outputs of that step.
+    outputs: VecDeque<Output>,
+    /// The records that the server has not taken yet.
+    frames: Vec<u8>,
+    written: u64,
+    events: Vec<(&'static str, u64)>,
+    /// Draws the delays of timers.
+    rng: Xoshiro256PlusPlus,
 }
 
 /// A send or a reply, with the step that asked for it and its place among the effects of that step.
-struct Output<N: Node> {
+struct Output {
     cause: u64,
     place: u32,
-    effect: Effect<N>,
+    /// It leaves when so many records are durable.
+    after_records: u64,
+    content: Content,
 }
 
-/// Numbers the steps, and shows them to those who watch.
-struct Steps<N: Node> {
-    next: u64,
-    now: Time,
-    recorder: Option<Recorder>,
-    tracer: Option<Box<dyn Tracer<N>>>,
+enum Content {
+    Message(NodeId, Box<dyn AnyMessage>),
+    Answer(Caller, AnyAnswer),
 }
 
-impl<N: Node> Steps<N> {
-    fn emit<'a>(
-        &mut self,
-        place: Place,
-        parent: Option<Context>,
-        what: impl FnOnce() -> What<'a, N>,
-    ) -> Option<Context> {
-        let number = self.next;
-        self.next += 1;
-        if self.recorder.is_none() && self.tracer.is_none() {
-            return None;
+impl Effects for Asked {
+    fn send(&mut self, place: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool) {
+        let (after_records, content) =
+            (if is_early { 0 } else { self.written }, Content::Message(to, message));
+        self.outputs.push_back(Output { cause: self.cause, place, after_records, content });
+    }
+
+    fn reply(&mut self, place: u32, caller: Caller, answer: AnyAnswer) {
+        let content = Content::Answer(caller, answer);
+        self.outputs.push_back(Output { cause: self.cause, place, after_records: self.written, content });
+    }
+
+    fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>)) -> usize {
+        let before = self.frames.len();
+        frame::append(&mut self.frames, self.written, encode);
+        self.written += 1;
+        self.frames.len() - before
+    }
+
+    fn delay(&mut self, range: Range<Duration>) -> Duration {
+        if range.is_empty() { range.start } else { self.rng.random_range(range) }
+    }
+
+    fn note(&mut self, event: &'static str) {
+        match self.events.iter_mut().find(|(name, _)| *name == event) {
+            Some((_, count)) => *count += 1,
+            None => self.events.push((event, 1)),
         }
-        let step = Step { number, at: self.now, place, what: what() };
-        if let Some(recorder) = &mut self.recorder {
-            recorder.step(&step);
-        }
-        self.tracer.as_mut()?.step(&step, parent)
     }
 }
 
-impl<N: Node> Driver<N> {
-    fn handle(
-        &mut self,
-        packet: Option<PacketId>,
-        parent: Option<Context>,
-        input: &Input<N>,
+impl Driver {
+    /// Boots a node by calling `host`, and carries out its first effects.
+    pub(crate) fn boot(
+        Boot { id, life, disk, records, seed, recorder }: Boot,
+        origin: Time,
         wire: &mut dyn Wire,
-    ) {
+        host: &mut dyn FnMut(Booting, &mut Steps) -> Box<dyn Hosted>,
+    ) -> Box<dyn Machine> {
+        let mut chance = Xoshiro256PlusPlus::seed_from_u64(!seed);
+        let mut steps = Steps { id, next: 0, now: Time::ZERO, recorder };
+        let node = host(Booting { disk, records, choices: chance.random() }, &mut steps);
+        let asked = Asked {
+            cause: 0,
+            outputs: VecDeque::new(),
+            frames: Vec::new(),
+            written: records,
+            events: Vec::new(),
+            rng: Xoshiro256PlusPlus::seed_from_u64(seed),
+        };
+        let mut driver = Driver {
+            life,
+            origin,
+            node,
+            has_led: false,
+            elections_won: 0,
+            asked,
+            fragments: Fragments::default(),
+            synced: records,
+            waiting: VecDeque::new(),
+            to_itself: VecDeque::new(),
+            chance,
+            sequence: 0,
+            steps,
+        };
+        driver.carry_out(wire);
+        Box::new(driver)
+    }
+
+    fn handle(&mut self, input: Input, parent: Option<Context>, wire: &mut dyn Wire) {
         let clock = self.origin.after(self.steps.now - Time::ZERO);
-        self.effects.seed_choices(self.chance.random());
-        self.effects.step(clock, &mut self.node, input);
-        self.report_choices();
-        let cause = self.steps.next;
-        self.steps.emit(Place::Node(self.id), parent, || What::Handled {
-            clock,
-            packet,
-            input: Cow::Borrowed(input),
-            effects: self.effects.as_slice().into(),
-            view: self.node.view(),
-        });
-        self.carry_out(cause, wire);
+        self.node.step(&mut self.steps, clock, self.chance.random(), input, parent);
+        self.carry_out(wire);
     }
 
-    fn report_choices(&mut self) {
-        let choices = self.effects.choices();
-        if !choices.is_empty() {
-            self.steps.emit(Place::Node(self.id), None, || What::Chose { choices: choices.into() });
-        }
-    }
-
-    fn carry_out(&mut self, cause: u64, wire: &mut dyn Wire) {
-        let leads = (self.leads)(&self.node);
+    /// Carries out the effects of the step that was emitted last.
+    fn carry_out(&mut self, wire: &mut dyn Wire) {
+        let leads = self.node.leads();
         self.elections_won += u64::from(leads && !self.has_led);
         self.has_led = leads;
-        let mut effects = std::mem::take(&mut self.effects);
-        let (list, is_early) = effects.drain_with_early();
-        for (effect, place) in list.zip(0..) {
-            match effect {
-                Effect::Send(..) | Effect::Reply(..) => {
-                    let output = Output { cause, place, effect };
-                    if self.synced < self.written && !is_early(place) {
-                        self.outputs.push_back((self.written, output));
-                    } else {
-                        self.let_out(output, wire);
-                    }
-                }
-                Effect::Persist(record) => {
-                    let (short, before) = (N::shortened(&record), self.frames.len());
-                    let write = |bytes: &mut Vec<u8>| codec::write(bytes, short.as_ref().unwrap_or(&record));
-                    frame::append(&mut self.frames, self.written, write);
-                    self.keeper.apply(record, self.frames.len() - before);
-                    self.written += 1;
-                }
-                Effect::SetTimer(timer, after) => {
-                    let due = self.steps.now.after(drawn(&mut self.rng, &after));
-                    self.timers.insert(timer, due);
-                }
-                Effect::CancelTimer(timer) => {
-                    self.timers.remove(&timer);
-                }
-                Effect::Event(event) => {
-                    match self.events.iter_mut().find(|(name, _)| *name == event.name()) {
-                        Some((_, count)) => *count += 1,
-                        None => self.events.push((event.name(), 1)),
-                    }
-                }
+        self.asked.cause = self.steps.next - 1;
+        self.node.take_effects(self.steps.now, &mut self.asked);
+        while let Some(output) = self.asked.outputs.pop_front() {
+            if self.synced < output.after_records {
+                self.waiting.push_back(output);
+            } else {
+                self.let_out(output, wire);
             }
         }
-        drop(is_early);
-        self.keeper.free(effects.take_garbage());
-        self.effects = effects;
     }
 
     fn next_packet(&mut self) -> PacketId {
         self.sequence += 1;
-        packet(self.id, self.life, self.sequence)
+        packet(self.steps.id, self.life, self.sequence)
     }
 
-    fn let_out(&mut self, Output { cause, place, effect }: Output<N>, wire: &mut dyn Wire) {
-        let to = match &effect {
-            Effect::Send(to, _) => Place::Node(*to),
-            Effect::Reply(caller, _) => Place::Client(caller.client),
-            _ => return,
+    fn dropped(&mut self, packet: PacketId, why: Loss) {
+        self.node.emit(&mut self.steps, Plain::Dropped { packet, why });
+    }
+
+    fn let_out(&mut self, Output { cause, place, content, .. }: Output, wire: &mut dyn Wire) {
+        let to = match &content {
+            Content::Message(to, _) => Place::Node(*to),
+            Content::Answer(caller, _) => Place::Client(caller.client),
         };
         let packet = self.next_packet();
-        let context =
-            self.steps.emit(Place::Node(self.id), None, || What::Sent { packet, to, cause, effect: place });
-        let (to, kind, payload) = match effect {
-            Effect::Send(to, message) if to == self.id => {
-                return self.to_itself.push_back((packet, context, message));
-            }
-            Effect::Reply(caller, answer) if caller.via == self.id => {
-                return self.answer(packet, caller, &answer, wire);
-            }
-            Effect::Send(to, message) if codec::rough_length(&message, fragments::LONG) > fragments::LONG => {
-                let (life, sequence, kind) = (self.life, self.sequence, message.kind().into());
-                let encode = Box::new(move || {
-                    let mut payload = Vec::new();
-                    codec::write(&mut payload, &message);
-                    Parcel { life, sequence, kind, context, payload }
-                });
-                if let Err(why) = self.fragments.send(self.steps.now, to, encode) {
-                    self.steps.emit(Place::Network, None, || What::Dropped { packet, why });
+        let context = self.node.emit(&mut self.steps, Plain::Sent { packet, to, cause, effect: place });
+        let (life, sequence) = (self.life, self.sequence);
+        let parcel =
+            move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
+        let sent =
+            match content {
+                Content::Message(to, message) if to == self.steps.id => {
+                    return self.to_itself.push_back((packet, context, message));
                 }
-                return;
-            }
-            Effect::Send(to, message) => {
-                let mut payload = Vec::with_capacity(256);
-                codec::write(&mut payload, &message);
-                (to, message.kind(), payload)
-            }
-            // Responses are written for JSON, and some rely on its names.
-            Effect::Reply(caller, answer) => {
-                (caller.via, Parcel::ANSWER, serde_json::to_vec(&(caller, answer)).unwrap_or_default())
-            }
-            _ => return,
-        };
-        let parcel = Parcel { life: self.life, sequence: self.sequence, kind: kind.into(), context, payload };
-        if let Err(why) = wire.send(to, parcel) {
-            self.steps.emit(Place::Network, None, || What::Dropped { packet, why });
+                Content::Message(to, message) if message.is_longer_than(fragments::LONG) => self
+                    .fragments
+                    .send(self.steps.now, to, Box::new(move || parcel(message.kind(), message.encode()))),
+                Content::Message(to, message) => wire.send(to, parcel(message.kind(), message.encode())),
+                Content::Answer(caller, answer) if caller.via == self.steps.id => {
+                    return self.answer(packet, caller, &answer, wire);
+                }
+                Content::Answer(caller, answer) => {
+                    wire.send(caller.via, parcel(Parcel::ANSWER, self.node.encode_answer(caller, &answer)))
+                }
+            };
+        if let Err(why) = sent {
+            self.dropped(packet, why);
         }
     }
 
-    fn answer(
-        &mut self,
-        packet: PacketId,
-        caller: Caller,
-        answer: &Answer<N::Response>,
-        wire: &mut dyn Wire,
-    ) {
-        let in_json = match answer {
-            Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
-            Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
-        };
-        if wire.answer(caller, in_json) {
-            let answer = Cow::Borrowed(answer);
-            self.steps.emit(Place::Client(caller.client), None, || What::Returned { packet, caller, answer });
+    fn answer(&mut self, packet: PacketId, caller: Caller, answer: &AnyAnswer, wire: &mut dyn Wire) {
+        if wire.answer(caller, self.node.answer_in_json(answer)) {
+            self.node.emit(&mut self.steps, Plain::Returned { packet, caller, answer });
         } else {
-            self.steps.emit(Place::Network, None, || What::Dropped { packet, why: Loss::Down });
+            self.dropped(packet, Loss::Down);
         }
     }
 
@@ -345,7 +221,7 @@ impl<N: Node> Driver<N> {
     }
 }
 
-impl<N: Node> Machine for Driver<N> {
+impl Machine for Driver {
     fn deliver(
         &mut self,
         now: Time,
@@ -360,15 +236,15 @@ impl<N: Node> Machine for Driver<N> {
         }
         let packet = packet(from, parcel.life, parcel.sequence);
         if parcel.kind == Parcel::ANSWER {
-            let (caller, answer) = serde_json::from_slice(&parcel.payload).map_err(|_| "it is no answer")?;
+            let (caller, answer) = self.node.decode_answer(&parcel.payload).ok_or("it is no answer")?;
             self.answer(packet, caller, &answer, wire);
             return Ok(());
         }
-        let message: N::Message = codec::read(&parcel.payload)?;
+        let message = self.node.decode_message(&parcel.payload)?;
         if message.kind() != parcel.kind {
             return Err(format!("it is a {}, and its envelope says otherwise", message.kind()));
         }
-        self.handle(Some(packet), parcel.context, &Input::Message(from, message), wire);
+        self.handle(Input::Message(packet, from, message), parcel.context, wire);
         Ok(())
     }
 
@@ -381,18 +257,18 @@ impl<N: Node> Machine for Driver<N> {
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
-        let request: N::Request = serde_json::from_str(request).map_err(|error| error.to_string())?;
+        let request = self.node.decode_request(request).map_err(|error| error.to_string())?;
         let packet = self.next_packet();
-        let called = || What::Called { packet, caller, request: Cow::Borrowed(&request) };
-        let call = self.steps.emit(Place::Client(caller.client), parent, called);
-        self.handle(Some(packet), call, &Input::Request(caller, request), wire);
+        let call =
+            self.node.emit(&mut self.steps, Plain::Called { packet, caller, request: &request, parent });
+        self.handle(Input::Request(packet, caller, request), call, wire);
         Ok(())
     }
 
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire) {
         (self.steps.now, self.synced) = (now, records);
-        self.steps.emit(Place::Node(self.id), None, || What::Synced { records });
-        while let Some((_, output)) = self.outputs.pop_front_if(|(after, _)| *after <= records) {
+        self.node.emit(&mut self.steps, Plain::Synced { records });
+        while let Some(output) = self.waiting.pop_front_if(|output| output.after_records <= records) {
             self.let_out(output, wire);
         }
     }
@@ -400,67 +276,50 @@ impl<N: Node> Machine for Driver<N> {
     fn tick(&mut self, now: Time, wire: &mut dyn Wire) -> Option<Time> {
         self.steps.now = now;
         // A timer that sets itself for the same moment does long work in steps, so the server gets a turn between two of them.
-        let mut fired = Vec::new();
+        self.node.begin_tick();
         for _ in 0..STEPS_PER_TICK {
-            let own = self.to_itself.pop_front();
-            let is_due = |(timer, due): &(&N::Timer, &Time)| **due <= now && !fired.contains(*timer);
-            let due = self.timers.iter().filter(is_due).min_by_key(|(_, due)| **due).map(|(timer, _)| *timer);
-            if own.is_none() && due.is_none() {
+            let (own, is_due) = (self.to_itself.pop_front(), self.node.take_due_timer(now));
+            if own.is_none() && !is_due {
                 break;
             }
-            if let Some(timer) = due {
-                fired.push(timer);
-                self.timers.remove(&timer);
-                self.handle(None, None, &Input::Timer(timer), wire);
+            if is_due {
+                self.handle(Input::Timer, None, wire);
             }
             if let Some((packet, parent, message)) = own {
-                self.handle(Some(packet), parent, &Input::Message(self.id, message), wire);
+                self.handle(Input::Message(packet, self.steps.id, message), parent, wire);
             }
         }
         self.send_fragments(wire);
         let own = (!self.to_itself.is_empty()).then_some(now);
-        self.timers
-            .values()
-            .copied()
-            .chain(own)
-            .chain(self.fragments.next_look(now))
-            .min()
-            .map(|due| due.max(now))
+        let times = [self.node.next_timer(), own, self.fragments.next_look(now)];
+        times.into_iter().flatten().min().map(|due| due.max(now))
     }
 
     fn flush(&mut self, now: Time) -> io::Result<(Vec<u8>, u64)> {
-        if let Some(tracer) = &mut self.steps.tracer {
-            tracer.flush(now);
-        }
-        self.steps.recorder.as_mut().map_or(Ok(()), Recorder::flush)?;
-        Ok((std::mem::take(&mut self.frames), self.written))
+        self.node.flush_spans(now);
+        self.steps.recorder.as_mut().map_or(Ok(()), crate::Recorder::flush)?;
+        Ok((std::mem::take(&mut self.asked.frames), self.asked.written))
     }
 
     fn snapshot(&self) -> Encode {
-        self.keeper.whole()
+        self.node.snapshot()
     }
 
     fn snapshot_in_parts(&self) -> EncodeParts {
-        self.keeper.in_parts()
+        self.node.snapshot_in_parts()
     }
 
     fn status(&self) -> Status {
-        let view = serde_json::to_vec(&self.node.view()).and_then(|json| serde_json::from_slice(&json));
         Status {
-            view: view.unwrap_or_default(),
+            view: self.node.view().and_then(|json| serde_json::from_slice(&json)).unwrap_or_default(),
             leads: self.has_led,
             elections_won: self.elections_won,
             steps: self.steps.next,
-            events: self.events.clone(),
+            events: self.asked.events.clone(),
         }
     }
 
     fn waiting(&self) -> usize {
-        self.outputs.len()
+        self.waiting.len()
     }
-}
-
-/// Draws a time of the range. An empty range gives its start.
-fn drawn(rng: &mut Xoshiro256PlusPlus, range: &Range<Duration>) -> Duration {
-    if range.is_empty() { range.start } else { rng.random_range(range.clone()) }
 }

@@ -1,7 +1,7 @@
 //! The thread that folds the records for snapshots, and frees what the node discards.
 //!
 //! The node has such a fold too, and shows it to nobody. To copy or to free a large one takes longer than a node may be silent.
-use std::{iter, sync::mpsc, thread};
+use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
 use synod_runtime_log::codec;
@@ -17,31 +17,47 @@ pub type EncodeParts = Box<dyn FnOnce() -> Parts + Send>;
 /// The thread is woken for so many bytes of records, and not for each record.
 const BATCH_BYTES: usize = 256 << 10;
 
-enum Job<D: Durable> {
-    Apply(Vec<D::Record>, Vec<Garbage>),
-    Copy(mpsc::Sender<D>),
+/// The thread knows the durable state only as `Any`, so that it and its channels are compiled once for all algorithms.
+type Fold = Box<dyn Any + Send>;
+type Job = Box<dyn FnOnce(&mut Fold) + Send>;
+
+struct Thread(mpsc::Sender<Job>);
+
+impl Thread {
+    fn start(mut fold: Fold) -> Thread {
+        let (jobs, queue) = mpsc::channel::<Job>();
+        thread::spawn(move || queue.into_iter().for_each(|job| job(&mut fold)));
+        Thread(jobs)
+    }
+
+    /// A thread that takes no job has panicked, and the next snapshot says so.
+    fn run(&self, job: Job) {
+        let _ = self.0.send(job);
+    }
+
+    /// The result waits for a copy of the state after all jobs so far.
+    fn copy(&self, clone: fn(&mut Fold) -> Fold) -> Box<dyn FnOnce() -> Option<Fold> + Send> {
+        let (answer, copy) = mpsc::channel();
+        self.run(Box::new(move |fold| drop(answer.send(clone(fold)))));
+        Box::new(move || copy.recv().ok())
+    }
+}
+
+fn typed<D: Durable>(fold: &mut Fold) -> &mut D {
+    fold.downcast_mut().expect("the thread has the state that it was started with")
 }
 
 /// The thread ends when this is dropped.
 pub(crate) struct Keeper<D: Durable> {
-    jobs: mpsc::Sender<Job<D>>,
+    thread: Thread,
     /// The records that the thread has not been handed yet, and their length.
     batch: Vec<D::Record>,
     bytes: usize,
 }
 
 impl<D: Durable> Keeper<D> {
-    pub(crate) fn start(mut durable: D) -> Self {
-        let (jobs, queue) = mpsc::channel();
-        thread::spawn(move || {
-            for job in queue {
-                match job {
-                    Job::Apply(records, _garbage) => records.iter().for_each(|record| durable.apply(record)),
-                    Job::Copy(answer) => drop(answer.send(durable.clone())),
-                }
-            }
-        });
-        Keeper { jobs, batch: Vec::new(), bytes: 0 }
+    pub(crate) fn start(durable: D) -> Self {
+        Keeper { thread: Thread::start(Box::new(durable)), batch: Vec::new(), bytes: 0 }
     }
 
     pub(crate) fn apply(&mut self, record: D::Record, bytes: usize) {
@@ -49,19 +65,25 @@ impl<D: Durable> Keeper<D> {
         self.bytes += bytes;
     }
 
-    /// Ends a step. A thread that takes no job has panicked, and the next snapshot says so.
+    /// Ends a step.
     pub(crate) fn free(&mut self, garbage: Vec<Garbage>) {
         if self.bytes >= BATCH_BYTES || !garbage.is_empty() {
             self.bytes = 0;
-            let _ = self.jobs.send(Job::Apply(std::mem::take(&mut self.batch), garbage));
+            let batch = std::mem::take(&mut self.batch);
+            self.thread.run(Box::new(move |fold| {
+                batch.iter().for_each(|record| typed::<D>(fold).apply(record));
+                drop(garbage);
+            }));
         }
     }
 
     /// The result waits for the state that all records up to now come to.
     fn copy(&self) -> impl FnOnce() -> Result<D, String> + Send + use<D> {
-        let ((answer, copy), batch) = (mpsc::channel(), self.batch.clone());
-        let _ = self.jobs.send(Job::Copy(answer));
-        move || Ok(folded(copy.recv().map_err(|_| "a record could not be applied")?, &batch))
+        let (copy, batch) = (self.thread.copy(|fold| Box::new(typed::<D>(fold).clone())), self.batch.clone());
+        move || {
+            let mut copy = copy().ok_or("a record could not be applied")?;
+            Ok(folded(std::mem::take(typed::<D>(&mut copy)), &batch))
+        }
     }
 
     pub(crate) fn whole(&self) -> Encode {

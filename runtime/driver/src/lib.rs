@@ -1,7 +1,7 @@
 //! Steps any node for a real server, and keeps the contract of [`synod_protocol::Node`]: bytes go in, and bytes come out.
 //!
-//! This is all of a real node that is compiled for each algorithm. Sockets, threads and files are in `synod-runtime`, which sees
-//! only a [`Machine`], and so is compiled once.
+//! Only `hosted.rs` and the encoding of snapshots are compiled for each algorithm. Sockets, threads and files are in `synod-runtime`,
+//! which sees only a [`Machine`].
 mod machine;
 pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
 
@@ -10,7 +10,9 @@ pub use keeper::{EncodeParts, Parts};
 mod fragments;
 
 mod driver;
-pub use driver::Setup;
+mod hosted;
+mod setup;
+pub use setup::Setup;
 
 mod salvage;
 pub use salvage::{FirstRecords, Salvage, Salvaged, Seed, salvage};

@@ -3,7 +3,7 @@ use serde_json::Value as Json;
 use synod_protocol::{Data, Node, NodeId};
 use synod_runtime_log::{Replay, codec, frame};
 
-use crate::{Setup, driver::Replaying};
+use crate::{Setup, setup::Replaying};
 
 /// A log that is being read for the data in it. No node boots from this log.
 pub trait Salvage: Replay {

@@ -1,0 +1,329 @@
+//! The part of a real node that has the types of its algorithm: it decodes, calls the handlers, and encodes.
+use std::{any::Any, borrow::Cow, ops::Range, time::Duration};
+
+use synod_protocol::{
+    self as protocol, Answer, Caller, Effect, Event, Loss, Message, Node, NodeId, PacketId, Place, Step,
+    Time, What,
+};
+use synod_runtime_log::codec;
+
+use crate::{
+    Context, Encode, EncodeParts, Recorder, Tracer,
+    keeper::Keeper,
+    setup::{Replaying, Setup},
+};
+
+/// A node as the driver sees it.
+pub(crate) trait Hosted {
+    /// Takes a step, and emits it. `choices` seeds its random choices.
+    fn step(&mut self, steps: &mut Steps, clock: Time, choices: u64, input: Input, parent: Option<Context>);
+    /// Hands over the effects of the last step, in order.
+    fn take_effects(&mut self, now: Time, to: &mut dyn Effects);
+    /// Emits a step that the node has not taken itself. The result goes with a packet that the step sends.
+    fn emit(&mut self, steps: &mut Steps, what: Plain<'_>) -> Option<Context>;
+    fn flush_spans(&mut self, now: Time);
+
+    fn begin_tick(&mut self);
+    /// Disarms the timer that is due first, for [`Input::Timer`]. No timer is taken twice in a tick.
+    fn take_due_timer(&mut self, now: Time) -> bool;
+    fn next_timer(&self) -> Option<Time>;
+
+    fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String>;
+    fn decode_request(&self, json: &str) -> serde_json::Result<AnyRequest>;
+    /// Answers between nodes are JSON, because some responses rely on its names.
+    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer) -> Vec<u8>;
+    fn decode_answer(&self, json: &[u8]) -> Option<(Caller, AnyAnswer)>;
+    fn answer_in_json(&self, answer: &AnyAnswer) -> Answer<String>;
+
+    fn leads(&self) -> bool;
+    /// The node's view as JSON.
+    fn view(&self) -> serde_json::Result<Vec<u8>>;
+    fn snapshot(&self) -> Encode;
+    fn snapshot_in_parts(&self) -> EncodeParts;
+}
+
+/// Takes the effects of a step. `place` is the index of an effect.
+pub(crate) trait Effects {
+    fn send(&mut self, place: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool);
+    fn reply(&mut self, place: u32, caller: Caller, answer: AnyAnswer);
+    /// Returns the length of the record's frame.
+    fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>)) -> usize;
+    /// Draws the delay of a timer. An empty range gives its start.
+    fn delay(&mut self, range: Range<Duration>) -> Duration;
+    fn note(&mut self, event: &'static str);
+}
+
+/// A message stays unencoded until it leaves, because a long one is encoded by another thread.
+pub(crate) trait AnyMessage: Any + Send {
+    fn kind(&self) -> &'static str;
+    fn is_longer_than(&self, bytes: u64) -> bool;
+    fn encode(&self) -> Vec<u8>;
+}
+
+impl<M: Message> AnyMessage for M {
+    fn kind(&self) -> &'static str {
+        Message::kind(self)
+    }
+
+    fn is_longer_than(&self, bytes: u64) -> bool {
+        codec::rough_length(self, bytes) > bytes
+    }
+
+    fn encode(&self) -> Vec<u8> {
+        let mut payload = Vec::with_capacity(256);
+        codec::write(&mut payload, self);
+        payload
+    }
+}
+
+pub(crate) struct AnyRequest(Box<dyn Any>);
+pub(crate) struct AnyAnswer(Box<dyn Any>);
+
+const OWN_TYPE: &str = "the driver hands back what this node has made";
+
+pub(crate) enum Input {
+    Message(PacketId, NodeId, Box<dyn AnyMessage>),
+    Request(PacketId, Caller, AnyRequest),
+    /// The timer that was taken last.
+    Timer,
+}
+
+/// The steps that the driver emits.
+pub(crate) enum Plain<'a> {
+    Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
+    Dropped { packet: PacketId, why: Loss },
+    Synced { records: u64 },
+    Called { packet: PacketId, caller: Caller, request: &'a AnyRequest, parent: Option<Context> },
+    Returned { packet: PacketId, caller: Caller, answer: &'a AnyAnswer },
+}
+
+/// Numbers the steps of a node, and records them.
+pub(crate) struct Steps {
+    pub(crate) id: NodeId,
+    pub(crate) next: u64,
+    pub(crate) now: Time,
+    pub(crate) recorder: Option<Recorder>,
+}
+
+pub(crate) struct Booting {
+    /// How often the node's disk was replaced.
+    pub(crate) disk: u64,
+    pub(crate) records: u64,
+    /// Seeds the random choices of the boot.
+    pub(crate) choices: u64,
+}
+
+pub(crate) struct Typed<N: Node> {
+    node: N,
+    leads: fn(&N) -> bool,
+    effects: protocol::Effects<N>,
+    keeper: Keeper<N::Durable>,
+    /// The armed timers in ascending order, each with the time at which it is due.
+    timers: Vec<(N::Timer, Time)>,
+    /// The timers that were taken in this tick.
+    fired: Vec<N::Timer>,
+    spans: Spans<N>,
+}
+
+struct Spans<N: Node>(Option<Box<dyn Tracer<N>>>);
+
+impl<N: Node> Spans<N> {
+    /// Counts a step, and builds it only if it is recorded or traced.
+    fn emit<'a>(
+        &mut self,
+        steps: &mut Steps,
+        place: Place,
+        parent: Option<Context>,
+        what: &mut dyn FnMut() -> What<'a, N>,
+    ) -> Option<Context> {
+        steps.next += 1;
+        if steps.recorder.is_none() && self.0.is_none() {
+            return None;
+        }
+        let step = Step { number: steps.next - 1, at: steps.now, place, what: what() };
+        if let Some(recorder) = &mut steps.recorder {
+            recorder.step(&step);
+        }
+        self.0.as_mut()?.step(&step, parent)
+    }
+}
+
+impl<N: Node> Typed<N> {
+    pub(crate) fn boot(
+        replaying: Replaying<N>,
+        Booting { disk, records, choices }: Booting,
+        steps: &mut Steps,
+    ) -> Self {
+        let Replaying { setup: Setup { config, leads, tracer }, durable, origin: clock, keys } = replaying;
+        let mut effects = protocol::Effects::default();
+        effects.set_disk(disk);
+        if let Some(keys) = keys {
+            effects.set_keys(keys);
+        }
+        effects.seed_choices(choices);
+        let node = effects.boot(clock, steps.id, &config, durable.clone());
+        let (keeper, spans) = (Keeper::start(durable), Spans(tracer));
+        let mut it = Typed { node, leads, effects, keeper, timers: Vec::new(), fired: Vec::new(), spans };
+        it.report_choices(steps);
+        it.spans.emit(steps, Place::Node(steps.id), None, &mut || {
+            let effects = it.effects.as_slice().into();
+            What::Booted { clock, records, effects, view: it.node.view(), durable: None }
+        });
+        it
+    }
+
+    fn report_choices(&mut self, steps: &mut Steps) {
+        let choices = self.effects.choices();
+        if !choices.is_empty() {
+            self.spans
+                .emit(steps, Place::Node(steps.id), None, &mut || What::Chose { choices: choices.into() });
+        }
+    }
+
+    fn typed(answer: &AnyAnswer) -> &Answer<N::Response> {
+        answer.0.downcast_ref().expect(OWN_TYPE)
+    }
+}
+
+/// Arms a timer, or disarms it if it is not `due` at any time.
+fn set<T: Ord>(timers: &mut Vec<(T, Time)>, timer: T, due: Option<Time>) {
+    match (timers.binary_search_by(|(other, _)| other.cmp(&timer)), due) {
+        (Ok(index), Some(due)) => timers[index].1 = due,
+        (Ok(index), None) => drop(timers.remove(index)),
+        (Err(index), Some(due)) => timers.insert(index, (timer, due)),
+        (Err(_), None) => {}
+    }
+}
+
+impl<N: Node> Hosted for Typed<N> {
+    fn step(&mut self, steps: &mut Steps, clock: Time, choices: u64, input: Input, parent: Option<Context>) {
+        let (packet, input) = match input {
+            Input::Message(packet, from, message) => {
+                let message = (message as Box<dyn Any>).downcast().expect(OWN_TYPE);
+                (Some(packet), protocol::Input::Message(from, *message))
+            }
+            Input::Request(packet, caller, request) => {
+                (Some(packet), protocol::Input::Request(caller, *request.0.downcast().expect(OWN_TYPE)))
+            }
+            Input::Timer => (None, protocol::Input::Timer(*self.fired.last().expect("a timer was taken"))),
+        };
+        self.effects.seed_choices(choices);
+        self.effects.step(clock, &mut self.node, &input);
+        self.report_choices(steps);
+        self.spans.emit(steps, Place::Node(steps.id), parent, &mut || {
+            let (input, effects) = (Cow::Borrowed(&input), self.effects.as_slice().into());
+            What::Handled { clock, packet, input, effects, view: self.node.view() }
+        });
+    }
+
+    fn take_effects(&mut self, now: Time, to: &mut dyn Effects) {
+        let (list, is_early) = self.effects.drain_with_early();
+        for (effect, place) in list.zip(0..) {
+            match effect {
+                Effect::Send(node, message) => to.send(place, node, Box::new(message), is_early(place)),
+                Effect::Reply(caller, answer) => to.reply(place, caller, AnyAnswer(Box::new(answer))),
+                Effect::Persist(record) => {
+                    let short = N::shortened(&record);
+                    let length = to.persist(&|bytes| codec::write(bytes, short.as_ref().unwrap_or(&record)));
+                    self.keeper.apply(record, length);
+                }
+                Effect::SetTimer(timer, after) => {
+                    set(&mut self.timers, timer, Some(now.after(to.delay(after))))
+                }
+                Effect::CancelTimer(timer) => set(&mut self.timers, timer, None),
+                Effect::Event(event) => to.note(event.name()),
+            }
+        }
+        drop(is_early);
+        self.keeper.free(self.effects.take_garbage());
+    }
+
+    fn emit(&mut self, steps: &mut Steps, what: Plain<'_>) -> Option<Context> {
+        let (place, parent) = match what {
+            Plain::Sent { .. } | Plain::Synced { .. } => (Place::Node(steps.id), None),
+            Plain::Dropped { .. } => (Place::Network, None),
+            Plain::Called { caller, parent, .. } => (Place::Client(caller.client), parent),
+            Plain::Returned { caller, .. } => (Place::Client(caller.client), None),
+        };
+        self.spans.emit(steps, place, parent, &mut || match what {
+            Plain::Sent { packet, to, cause, effect } => What::Sent { packet, to, cause, effect },
+            Plain::Dropped { packet, why } => What::Dropped { packet, why },
+            Plain::Synced { records } => What::Synced { records },
+            Plain::Called { packet, caller, request, .. } => What::Called {
+                packet,
+                caller,
+                request: Cow::Borrowed(request.0.downcast_ref().expect(OWN_TYPE)),
+            },
+            Plain::Returned { packet, caller, answer } => {
+                What::Returned { packet, caller, answer: Cow::Borrowed(Self::typed(answer)) }
+            }
+        })
+    }
+
+    fn flush_spans(&mut self, now: Time) {
+        if let Some(tracer) = &mut self.spans.0 {
+            tracer.flush(now);
+        }
+    }
+
+    fn begin_tick(&mut self) {
+        self.fired.clear();
+    }
+
+    fn take_due_timer(&mut self, now: Time) -> bool {
+        let mut first: Option<(N::Timer, Time)> = None;
+        for &(timer, due) in &self.timers {
+            if due <= now && first.is_none_or(|(_, other)| due < other) && !self.fired.contains(&timer) {
+                first = Some((timer, due));
+            }
+        }
+        let Some((timer, _)) = first else { return false };
+        set(&mut self.timers, timer, None);
+        self.fired.push(timer);
+        true
+    }
+
+    fn next_timer(&self) -> Option<Time> {
+        self.timers.iter().map(|(_, due)| *due).min()
+    }
+
+    fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String> {
+        Ok(Box::new(codec::read::<N::Message>(bytes)?))
+    }
+
+    fn decode_request(&self, json: &str) -> serde_json::Result<AnyRequest> {
+        Ok(AnyRequest(Box::new(serde_json::from_slice::<N::Request>(json.as_bytes())?)))
+    }
+
+    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer) -> Vec<u8> {
+        serde_json::to_vec(&(caller, Self::typed(answer))).unwrap_or_default()
+    }
+
+    fn decode_answer(&self, json: &[u8]) -> Option<(Caller, AnyAnswer)> {
+        let (caller, answer): (Caller, Answer<N::Response>) = serde_json::from_slice(json).ok()?;
+        Some((caller, AnyAnswer(Box::new(answer))))
+    }
+
+    fn answer_in_json(&self, answer: &AnyAnswer) -> Answer<String> {
+        match Self::typed(answer) {
+            Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
+            Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
+        }
+    }
+
+    fn leads(&self) -> bool {
+        (self.leads)(&self.node)
+    }
+
+    fn view(&self) -> serde_json::Result<Vec<u8>> {
+        serde_json::to_vec(&self.node.view())
+    }
+
+    fn snapshot(&self) -> Encode {
+        self.keeper.whole()
+    }
+
+    fn snapshot_in_parts(&self) -> EncodeParts {
+        self.keeper.in_parts()
+    }
+}

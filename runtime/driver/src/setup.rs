@@ -1,0 +1,64 @@
+//! A node before its boot, while its log is read.
+use std::sync::Arc;
+
+use synod_protocol::{Durable, Keys, Node, Time};
+use synod_runtime_log::{Replay, codec};
+
+use crate::{Boot, Machine, Tracer, Unbooted, Wire, driver::Driver, hosted::Typed};
+
+/// All that a real node has to know of its algorithm.
+pub struct Setup<N: Node> {
+    pub config: N::Config,
+    /// Says whether the node leads, for displays and metrics.
+    pub leads: fn(&N) -> bool,
+    pub tracer: Option<Box<dyn Tracer<N>>>,
+}
+
+impl<N: Node> Setup<N> {
+    /// Hides the node's types.
+    pub fn unbooted(self) -> Box<dyn Unbooted> {
+        Box::new(Replaying { setup: self, durable: N::Durable::default(), origin: Time::ZERO, keys: None })
+    }
+}
+
+pub(crate) struct Replaying<N: Node> {
+    pub(crate) setup: Setup<N>,
+    pub(crate) durable: N::Durable,
+    /// The reading of the node's clock at its boot.
+    pub(crate) origin: Time,
+    pub(crate) keys: Option<Arc<dyn Keys>>,
+}
+
+impl<N: Node> Replay for Replaying<N> {
+    fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
+        codec::read(content).map(|durable| self.durable = durable)
+    }
+
+    fn record(&mut self, content: &[u8]) -> Result<(), String> {
+        codec::read(content).map(|record| {
+            let record = N::expanded(&self.durable, record);
+            self.durable.apply(&record);
+        })
+    }
+}
+
+impl<N: Node> Unbooted for Replaying<N> {
+    fn set_keys(&mut self, keys: Arc<dyn Keys>) {
+        self.keys = Some(keys);
+    }
+
+    fn set_wall_clock(&mut self, at_boot: Time) {
+        self.origin = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
+    }
+
+    fn needs_connections(&self) -> bool {
+        N::reconnected(&self.setup.config).is_some()
+    }
+
+    fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
+        let (origin, mut replaying) = (self.origin, Some(*self));
+        Driver::boot(boot, origin, wire, &mut |booting, steps| {
+            Box::new(Typed::boot(replaying.take().expect("a node boots once"), booting, steps))
+        })
+    }
+}
