@@ -48,7 +48,7 @@ const SHARDS: usize = 64;
 const CHUNK: usize = 256;
 
 /// All states that were found so far, by their fingerprints.
-struct Known<'a> {
+pub(crate) struct Known<'a> {
     origins: Vec<Mutex<ByDigest<Origin>>>,
     generated: AtomicU64,
     unique: AtomicU64,
@@ -91,7 +91,12 @@ pub(crate) fn search_with_tree<N: Node, W: Watch<N>>(
     (found, known.into_tree())
 }
 
-fn explore<N: Node, W: Watch<N>>(cluster: &Cluster<N, W>, threads: usize, known: &Known<'_>) -> Found {
+#[inline(never)]
+pub(crate) fn explore<N: Node, W: Watch<N>>(
+    cluster: &Cluster<N, W>,
+    threads: usize,
+    known: &Known<'_>,
+) -> Found {
     let frontier = Frontier { cluster, known, now: Mutex::default(), next: Mutex::default() };
     let mut first = Vec::new();
     frontier.reached(Origin { parent: 0, action: 0, level: 0 }, cluster.start.clone(), &mut first);

@@ -223,6 +223,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 /// The model.
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Adds everything that can happen in this state, always in the same order.
+    #[inline(never)]
     pub(crate) fn enabled(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
         if state.broken.is_some() {
             return;
@@ -285,6 +286,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Where this action leads; `None` if it changes nothing.
+    #[inline(never)]
     pub(crate) fn successor(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
         let mut state = before.clone();
         state.seen = 0;

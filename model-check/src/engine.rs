@@ -181,6 +181,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.check_showing("", engine, threads, limits, progress).map(|(checked, _)| checked)
     }
 
+    /// Names the functions in which a search spends its time, so that the calling crate compiles them and others share its copies.
+    #[doc(hidden)]
+    pub fn name_hot_loops() {
+        std::hint::black_box([bfs::explore::<N, W> as *const (), AnyState::new::<N, W> as *const ()]);
+    }
+
     /// The names of what should come about.
     pub fn sometimes(&self) -> impl Iterator<Item = &'static str> {
         self.properties.sometimes.iter().map(|(name, _)| *name)
@@ -191,7 +197,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     ///
     /// # Errors
     /// The node cannot be checked.
-    #[inline(never)]
     pub fn check_showing(
         self,
         event: &str,

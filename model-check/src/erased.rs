@@ -34,6 +34,7 @@ pub(crate) struct Placed<N: Node, W> {
 }
 
 impl AnyState {
+    #[inline(never)]
     pub(crate) fn new<N: Node, W: Watch<N>>(cluster: &Arc<Cluster<N, W>>, state: State<N, W>) -> Self {
         AnyState(Arc::new(Placed { cluster: cluster.clone(), state, actions: OnceLock::new() }))
     }

@@ -42,6 +42,12 @@ pub(crate) const CONFIRMED_READS: &str = "Confirmed Reads";
 /// Watches the reads of a run. While none is open, it notes nothing: what was sent before a read was asked does not confirm it.
 pub(crate) struct ReadWatch<N: Node> {
     reads: ConfirmedReads<N>,
+    seen: Seen,
+}
+
+/// The part of the watch that has no type of an algorithm, so that it is compiled once.
+#[derive(Clone, Default)]
+struct Seen {
     /// The read that each client has open: its number, and the step in which it was asked.
     open: BTreeMap<ClientId, (u64, u64)>,
     /// For each node, the latest that each other node has told it.
@@ -95,27 +101,31 @@ impl Packets {
 
 impl<N: Node> Clone for ReadWatch<N> {
     fn clone(&self) -> Self {
-        ReadWatch {
-            reads: self.reads,
-            open: self.open.clone(),
-            told: self.told.clone(),
-            leaving: self.leaving.clone(),
-            on_their_way: self.on_their_way.clone(),
-        }
+        ReadWatch { reads: self.reads, seen: self.seen.clone() }
     }
 }
 
 impl<N: Node> ReadWatch<N> {
     pub(crate) fn new(reads: ConfirmedReads<N>) -> Self {
-        let (open, on_their_way) = (BTreeMap::new(), Packets::default());
-        ReadWatch { reads, open, told: Vec::new(), leaving: Vec::new(), on_their_way }
+        ReadWatch { reads, seen: Seen::default() }
     }
 
-    fn called(&mut self, step: u64, caller: Caller, request: &N::Request) {
-        let is_new = self.open.get(&caller.client).is_none_or(|(number, _)| *number != caller.number);
-        if is_new {
+    fn answered(&mut self, node: &N, id: NodeId, caller: Caller) -> Result<(), Violation> {
+        let Some(asked_in) = self.seen.asked_in(caller) else { return Ok(()) };
+        (self.reads.by)(node).map_or(Ok(()), |by| self.seen.confirms(&by, id, caller, asked_in))
+    }
+}
+
+impl Seen {
+    /// The step in which this read was asked, if it is open.
+    fn asked_in(&self, caller: Caller) -> Option<u64> {
+        self.open.get(&caller.client).filter(|(number, _)| *number == caller.number).map(|(_, step)| *step)
+    }
+
+    fn called(&mut self, step: u64, caller: Caller, is_read: &dyn Fn() -> bool) {
+        if self.asked_in(caller).is_none() {
             self.closed(caller.client);
-            if (self.reads.is_read)(request) {
+            if is_read() {
                 self.open.insert(caller.client, (caller.number, step));
             }
         }
@@ -137,13 +147,9 @@ impl<N: Node> ReadWatch<N> {
     }
 
     /// Notes what the node knows in the step that sends a message: the message says no more, however late it leaves.
-    fn sends(&mut self, id: NodeId, step: u64, effects: &[Effect<N>]) {
-        for (effect, number) in effects.iter().zip(0..) {
-            if let Effect::Send(to, _) = effect {
-                let has_seen = at(at(&mut self.told, id), *to).sent_in;
-                at(&mut self.leaving, id).push_back(((step, number), has_seen));
-            }
-        }
+    fn sends(&mut self, id: NodeId, to: NodeId, output: (u64, u32)) {
+        let has_seen = at(at(&mut self.told, id), to).sent_in;
+        at(&mut self.leaving, id).push_back((output, has_seen));
     }
 
     /// The output is mostly the oldest, but an early send overtakes those that wait.
@@ -157,12 +163,8 @@ impl<N: Node> ReadWatch<N> {
         }
     }
 
-    fn answered(&mut self, node: &N, id: NodeId, caller: Caller) -> Result<(), Violation> {
+    fn confirms(&mut self, by: &Quorum, id: NodeId, caller: Caller, asked_in: u64) -> Result<(), Violation> {
         let Caller { client, number, .. } = caller;
-        let Some((_, asked_in)) = self.open.get(&client).copied().filter(|(open, _)| *open == number) else {
-            return Ok(());
-        };
-        let Some(by) = (self.reads.by)(node) else { return Ok(()) };
         let told = at(&mut self.told, id);
         let mut confirms = |member| member == id || at(told, member).has_seen > asked_in;
         if by.reached(&mut confirms) {
@@ -191,17 +193,21 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
             return Ok(());
         }
         if let What::Called { caller, request, .. } = &step.what {
-            self.called(step.number, *caller, request);
+            self.seen.called(step.number, *caller, &|| (self.reads.is_read)(request));
         }
-        if self.open.is_empty() {
+        if self.seen.open.is_empty() {
             return Ok(());
         }
         match (&step.what, step.place) {
             (What::Handled { packet, input, effects, .. }, Place::Node(id)) => {
                 if let (Some(packet), Input::Message(from, _)) = (packet, &**input) {
-                    self.received(id, *from, *packet);
+                    self.seen.received(id, *from, *packet);
                 }
-                self.sends(id, step.number, effects);
+                for (effect, number) in effects.iter().zip(0..) {
+                    if let Effect::Send(to, _) = effect {
+                        self.seen.sends(id, *to, (step.number, number));
+                    }
+                }
                 for effect in effects.iter() {
                     if let (Effect::Reply(caller, Answer::Done(_)), Some(node)) = (effect, nodes.get(id)) {
                         self.answered(node, id, *caller)?;
@@ -209,22 +215,22 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
                 }
             }
             (What::Sent { packet, to: Place::Node(_), cause, effect }, Place::Node(id)) => {
-                self.sent(id, *packet, (*cause, *effect));
+                self.seen.sent(id, *packet, (*cause, *effect));
             }
-            (What::Crashed { .. }, Place::Node(id)) => at(&mut self.leaving, id).clear(),
+            (What::Crashed { .. }, Place::Node(id)) => at(&mut self.seen.leaving, id).clear(),
             (What::Duplicated { packet, twin }, _) => {
-                if let Some(word) = self.on_their_way.get(*packet) {
-                    self.on_their_way.insert(*twin, word);
+                if let Some(word) = self.seen.on_their_way.get(*packet) {
+                    self.seen.on_their_way.insert(*twin, word);
                 }
             }
             (What::Dropped { packet, .. }, _) => {
-                self.on_their_way.take(*packet);
+                self.seen.on_their_way.take(*packet);
             }
             // A client that is referred to another node repeats the same read there, so the read stays open.
             (What::Returned { caller, answer, .. }, _) if matches!(**answer, Answer::Done(_)) => {
-                self.closed(caller.client);
+                self.seen.closed(caller.client);
             }
-            (What::GaveUp { caller }, _) => self.closed(caller.client),
+            (What::GaveUp { caller }, _) => self.seen.closed(caller.client),
             _ => {}
         }
         Ok(())

@@ -230,7 +230,6 @@ fn listed<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
     scopes.into_iter().map(list).collect()
 }
 
-#[inline(never)]
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
     Cluster::new(scope, Some(Promise { name: A::promise().property(), judge: |calls| kept::<A>(calls) }))
 }

@@ -1,6 +1,6 @@
 //! Compiles the hot loops of an algorithm in its optimised lab crate.
 //!
-//! Generic code is compiled in the crate that names its types, at that crate's optimisation level. Most of the harness runs for
+//! Generic code is compiled in the crate that names its types, at that crate's optimisation level. Most of the typed layer runs for
 //! milliseconds and takes seconds to optimise, so the list of algorithms is compiled without optimisation. The functions that sweeps
 //! and model checks spend their time in are `#[inline(never)]`, and rustc takes such a function from a dependency that has compiled
 //! it already. Each algorithm's lab crate, which is optimised, does that by naming one of these functions in a static:
@@ -24,12 +24,14 @@ pub fn simulated<A: Simulated>() {
     black_box(crate::run::run::<A> as *const ());
     black_box(moves::violation::<A> as *const ());
     #[cfg(feature = "nodes")]
-    black_box(crate::real::unbooted::<A> as *const ());
+    {
+        use crate::real::{ends_session, request, unbooted};
+        black_box([unbooted::<A> as *const (), request::<A> as *const (), ends_session::<A> as *const ()]);
+    }
 }
 
 /// Names these loops and that of the model checker.
 pub fn explored<A: Explored>() {
     simulated::<A>();
-    black_box(crate::explore::cluster::<A, A::Memory> as *const ());
-    black_box(Cluster::<A::Node, A::Memory>::check_showing as *const ());
+    Cluster::<A::Node, A::Memory>::name_hot_loops();
 }

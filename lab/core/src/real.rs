@@ -60,13 +60,9 @@ impl Real {
             node_for_tests: |nodes| to_json(&A::config(nodes)).unwrap_or_default(),
             unbooted: unbooted::<A>,
             signs: A::SIGNS,
-            request: |seed, client, nth| {
-                let request =
-                    A::request(client, nth, &mut Draws::new(seed, Site::Workload, client.0.into(), nth));
-                serde_json::to_string(&request).unwrap_or_default()
-            },
+            request: request::<A>,
             typed: |text| Ok(serde_json::to_string(&A::typed(ClientId(1), text)?).unwrap_or_default()),
-            ends_session: |response| read(response).is_ok_and(|response| A::ends_session(&response)),
+            ends_session: ends_session::<A>,
             promise: || A::promise().name(),
             history: history::<A>,
         }
@@ -79,6 +75,17 @@ pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>
     let teller = spans.map(|spans| NodeTeller::new(spans, A::narrator()).with(rules));
     let tracer = teller.map(|teller| Box::new(Spans(teller)) as _);
     Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.unbooted()
+}
+
+#[inline(never)]
+pub(crate) fn request<A: Simulated>(seed: u64, client: ClientId, nth: u64) -> String {
+    let request = A::request(client, nth, &mut Draws::new(seed, Site::Workload, client.0.into(), nth));
+    serde_json::to_string(&request).unwrap_or_default()
+}
+
+#[inline(never)]
+pub(crate) fn ends_session<A: Simulated>(response: &str) -> bool {
+    read(response).is_ok_and(|response| A::ends_session(&response))
 }
 
 fn read<T: serde::de::DeserializeOwned>(json: &str) -> Result<T, String> {
