@@ -111,7 +111,7 @@ const RULES: &[Rule] = &[
         "runtime-driver",
         &["protocol", "runtime-log"],
         &["rand", "serde_json"],
-        "it is compiled for each algorithm, and so has no socket",
+        "parts of it are compiled for each algorithm, so it has no socket",
     ),
     rule("runtime", &["protocol", "rpc-policies", "runtime-log", "runtime-driver"], ANY, HARNESS),
     rule("telemetry", &["protocol"], ANY, HARNESS),
@@ -175,6 +175,7 @@ const RULES: &[Rule] = &[
         "the subcommands take the list of algorithms at run time, so they compile beside the lab crates",
     ),
     rule("cli", &[PARTS, "lab", "cli-verbs"], ANY, "the program hands the list to the subcommands"),
+    rule("cli-quick", &["lab", "cli-verbs"], &[], "it is the program with fewer features"),
     rule(
         "synod",
         &[PARTS, "lab", "lab-library", "cli"],
@@ -374,7 +375,7 @@ fn breach(edge: &Edge<'_>) -> Option<String> {
     };
     let rule = rule_of(from);
     if let Some(to) = short(edge.to) {
-        if ONLY_FOR_TESTS.contains(&to) && !edge.in_tests {
+        if ONLY_FOR_TESTS.contains(&to) && !ONLY_FOR_TESTS.contains(&from) && !edge.in_tests {
             return Some("only tests may use this crate".into());
         }
         let in_tests = IN_TESTS.iter().filter(|(whose, _)| edge.in_tests && is_in(from, whose));

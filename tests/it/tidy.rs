@@ -56,6 +56,24 @@ fn takes_the_lints_of_the_workspace(file: &File) -> Option<String> {
     (!inherits).then(|| "has no `[lints] workspace = true`".into())
 }
 
+/// `test = false` saves compiling a library a second time. Cargo would silently skip a unit test in such a crate.
+#[test]
+fn a_crate_that_is_not_built_for_unit_tests_has_none() {
+    holds(has_no_skipped_unit_test);
+    fails(has_no_skipped_unit_test, "raft/src/log.rs", "//! A.\n    #[test]\n    fn a() {}\n");
+    passes(has_no_skipped_unit_test, "simulator/src/queue.rs", "//! A.\n    #[test]\n    fn a() {}\n");
+}
+
+fn has_no_skipped_unit_test(file: &File) -> Option<String> {
+    let (folder, _) = file.path.split_once("/src/")?;
+    file.text.lines().find(|line| line.trim() == "#[test]")?;
+    let manifest: toml::Table =
+        fs::read_to_string(root().join(folder).join("Cargo.toml")).ok()?.parse().ok()?;
+    let is_skipped = manifest.get("lib")?.get("test")?.as_bool() == Some(false);
+    is_skipped
+        .then(|| format!("has a unit test that never runs: remove `test = false` from {folder}/Cargo.toml"))
+}
+
 #[test]
 fn every_published_crate_can_be_found_and_has_its_licences() {
     holds(is_fit_to_be_published);

@@ -42,11 +42,17 @@ impl Algorithms {
         })
     }
 
-    /// Prepares `synod VERB NAME`. A single run takes less time than optimising it would; a sweep or a model check does not.
-    pub fn synod(&self, verb: &str, name: &str) -> Result<Command, Usage> {
-        let profile = if verb == "run" { "quick" } else { "release" };
-        let mut command = cargo_run(&format!("--profile {profile} {}", program_with(self.feature(name)?)));
-        command.args([verb, name]);
+    /// Prepares `synod VERB NAME ARGUMENTS`. A single run takes less time than optimising it would; a sweep or a model check does not.
+    /// The exporter of spans is compiled when a run first asks for it.
+    pub fn synod(&self, verb: &str, name: &str, arguments: &[String]) -> Result<Command, Usage> {
+        let feature = self.feature(name)?;
+        let exports = arguments.iter().any(|word| word == "--otlp" || word.starts_with("--otlp="));
+        let mut command = cargo_run(&match verb {
+            "run" if exports => format!("--profile quick {}", program_with(feature)),
+            "run" => format!("--profile quick {}", quick_program_with(feature)),
+            _ => format!("--profile release {}", program_with(feature)),
+        });
+        command.args([verb, name]).args(arguments);
         Ok(command)
     }
 }
@@ -54,6 +60,11 @@ impl Algorithms {
 /// Cargo's options for a `synod` that has one family of algorithms.
 pub fn program_with(feature: &str) -> String {
     format!("--package synod-cli --no-default-features --features synod-lab/{feature}")
+}
+
+/// The same for a `synod` that has no exporter of spans and no stateright.
+pub fn quick_program_with(feature: &str) -> String {
+    format!("--package synod-cli-quick --features program,synod-lab/{feature}")
 }
 
 #[cfg(test)]
@@ -82,12 +93,19 @@ mod tests {
     fn a_verb_gets_its_profile_and_one_feature() {
         let list = "list! {\n    // \"old\" a [a] \"b\" B;\n    \"f\" a [a, b] \"one\" A,\n \"two\" B;\n}\n";
         let algorithms = Algorithms::parse(list).unwrap();
-        for (verb, profile) in [("run", "quick"), ("sweep", "release"), ("check", "release")] {
-            let command = algorithms.synod(verb, "two").unwrap();
+        let whole = "--package synod-cli --no-default-features --features synod-lab/f";
+        let quick = "--package synod-cli-quick --features program,synod-lab/f";
+        for (verb, argument, profile, options) in [
+            ("run", "--otlp-detail=all", "quick", quick),
+            ("run", "--otlp", "quick", whole),
+            ("run", "--otlp=http://127.0.0.1:4317", "quick", whole),
+            ("sweep", "--json", "release", whole),
+            ("check", "--json", "release", whole),
+        ] {
+            let command = algorithms.synod(verb, "two", &[argument.to_owned()]).unwrap();
             let line = command.get_args().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ");
-            let options = "--package synod-cli --no-default-features --features synod-lab/f";
             assert!(line.starts_with(&format!("run --profile {profile} {options} ")), "{line}");
-            assert!(line.ends_with(&format!(" -- {verb} two")), "{line}");
+            assert!(line.ends_with(&format!(" -- {verb} two {argument}")), "{line}");
         }
         assert_eq!(algorithms.feature("b").unwrap_err().0, "there is no algorithm `b`; there are one, two");
     }

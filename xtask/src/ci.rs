@@ -1,13 +1,20 @@
 //! What CI checks, step by step. Nothing here changes a file of the repository.
 use std::{
+    collections::BTreeSet,
+    fs,
+    path::PathBuf,
     process::{Command, Stdio},
     time::Instant,
 };
 
 use anyhow::{Context, Result, ensure};
 
+use synod_xtask::algorithms::quick_program_with;
+
 use crate::{
-    command::{Missing, TESTS, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target},
+    command::{
+        FEATURE_TESTS, Missing, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target,
+    },
     determinism, licences,
 };
 
@@ -18,8 +25,9 @@ pub(crate) struct Step {
     run: fn() -> Result<()>,
 }
 
-/// All steps, the quick ones first, and those that need more than Rust last.
+/// All steps. The README's test command comes first, and those that need more than Rust come last.
 pub(crate) const STEPS: &[Step] = &[
+    Step { name: "test", asks: "does plain `cargo test` pass?", run: test },
     Step { name: "fmt", asks: "is everything formatted?", run: fmt },
     Step { name: "lock", asks: "does Cargo.lock fit the manifests?", run: lock },
     Step {
@@ -28,8 +36,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: scripts,
     },
     Step { name: "clippy", asks: "is clippy silent, for all targets?", run: clippy },
-    Step { name: "test", asks: "do the tests of all crates pass, those of the specs too?", run: test },
-    Step { name: "alone", asks: "do `protocol` and `raft` build without the others' features?", run: alone },
+    Step { name: "long", asks: "do the long forms pass of the tests that `test` ran in short?", run: long },
+    Step { name: "features", asks: "do the tests pass that need `spec` or `nodes`?", run: features },
+    Step {
+        name: "alone",
+        asks: "does `cargo raft` build, and `raft` without the others' features?",
+        run: alone,
+    },
     Step { name: "doc", asks: "does the documentation build, with all its links?", run: doc },
     Step { name: "determinism", asks: "do debug and release write the same bytes?", run: determinism::run },
     Step {
@@ -101,12 +114,32 @@ fn clippy() -> Result<()> {
     )))
 }
 
+/// The file in which tests that run a short form leave their names. `.ci/run` names it too.
+fn short_tests() -> Result<PathBuf> {
+    Ok(target()?.join("short-tests.txt"))
+}
+
 fn test() -> Result<()> {
-    must_hold(cargo(TESTS).env("SYNOD_LONG_TESTS", "1"))
+    let names = short_tests()?;
+    fs::write(&names, "").with_context(|| format!("cannot write {}", names.display()))?;
+    must_hold(cargo("test --locked").env("SYNOD_SHORT_TESTS", names).env_remove("SYNOD_LONG_TESTS"))
+}
+
+fn long() -> Result<()> {
+    let path = short_tests()?;
+    let names = fs::read_to_string(&path).unwrap_or_default();
+    let names: BTreeSet<&str> = names.lines().collect();
+    ensure!(!names.is_empty(), "{} names no test; run `cargo x ci --only test,long`", path.display());
+    must_hold(cargo("test --locked --quiet --tests -- --exact").args(names).env("SYNOD_LONG_TESTS", "1"))
+}
+
+fn features() -> Result<()> {
+    must_hold(cargo(FEATURE_TESTS).env("SYNOD_LONG_TESTS", "1"))
 }
 
 fn alone() -> Result<()> {
-    must_hold(&mut cargo("check --locked --package synod-protocol --package synod-raft"))
+    must_hold(&mut cargo("check --locked --package synod-protocol --package synod-raft"))?;
+    must_hold(&mut cargo(&format!("clippy --locked {} -- -D warnings", quick_program_with("raft"))))
 }
 
 fn doc() -> Result<()> {

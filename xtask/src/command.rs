@@ -110,12 +110,15 @@ pub fn target() -> Result<PathBuf> {
     Ok(target.to_owned())
 }
 
-/// All tests. Every step that needs an unoptimised program takes it from this one build: for other packages, or without this
-/// feature, cargo would choose other features for third-party crates, and compile most crates again.
-pub const TESTS: &str = "test --locked --workspace --features synod/spec,synod-cli/spec,synod-cli/nodes";
+/// The tests that plain `cargo test` leaves out: the crates that are no default members, and those with tests that need `spec` or `nodes`.
+/// Every step that needs an unoptimised program takes it from this one build: for other packages or features, Cargo would choose other
+/// features for third-party crates, and compile most crates again.
+pub const FEATURE_TESTS: &str = "test --locked --features synod-model-check/default,synod/algorithms,synod/program,synod/spec,synod-cli/spec,synod-cli/nodes \
+    -p synod -p synod-chain-replication-raft-lab -p synod-cli -p synod-cli-verbs -p synod-lab-core -p synod-runtime \
+    -p synod-teaching-open-judge -p synod-telemetry -p synod-tla -p synod-xtask";
 
-/// A program that is built with the tests: `synod`, `tlc`, `synod-mutants`.
+/// A program that is built with these tests: `synod`, `tlc`, `synod-mutants`.
 pub fn built_for_tests(program: &str) -> Result<PathBuf> {
-    must_hold(cargo(TESTS).args(["--quiet", "--no-run"]))?;
+    must_hold(cargo(FEATURE_TESTS).args(["--quiet", "--no-run"]))?;
     Ok(target()?.join("debug").join(program))
 }

@@ -54,8 +54,8 @@ fn run(chore: Chore) -> Result<ExitCode> {
         Chore::List => ci::STEPS.iter().for_each(|step| println!("{:12} {}", step.name, step.asks)),
         Chore::Ci(steps) => ci::run(&steps)?,
         Chore::Synod { verb, algorithm, arguments } => {
-            let mut synod = Algorithms::read(command::root())?.synod(&verb, &algorithm)?;
-            return command::hand_over(synod.args(arguments));
+            let mut synod = Algorithms::read(command::root())?.synod(&verb, &algorithm, &arguments)?;
+            return command::hand_over(&mut synod);
         }
         Chore::Mutants(arguments) => {
             let program = "--quiet --package synod-xtask --features mutants --bin synod-mutants";

@@ -1,10 +1,11 @@
 //! `synod check` of an algorithm: each scope that `scopes/` has is explored to its end, and the exact number of states is
 //! pinned, so that a change of what can happen is noticed. Large scopes are explored to their end only with `SYNOD_LONG_TESTS=1`, as in CI.
-use std::{collections::BTreeMap, env};
+use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use synod_lab_core::explore::{Explored, Options, checked};
 use synod_model_check::{Engine, Limits};
+use synod_tests_child::short_or_long;
 
 use crate::complaints;
 
@@ -59,10 +60,11 @@ pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
     assert!(!pinned.is_empty(), "{} pins no scope", A::NAME);
     let pinned: Vec<_> = pinned.into_iter().collect();
     let smallest = pinned.iter().map(|(_, pinned)| pinned.states).filter(|&states| states > 0).min();
-    let most_states = match env::var_os("SYNOD_LONG_TESTS") {
-        Some(_) => u64::MAX,
-        None => MOST_STATES.max(smallest.unwrap_or(0)),
-    };
+    let largest = pinned.iter().map(|(_, pinned)| pinned.states).max();
+    let mut most_states = MOST_STATES.max(smallest.unwrap_or(0));
+    if largest > Some(most_states) {
+        most_states = short_or_long(most_states, u64::MAX);
+    }
     let wrong = complaints(pinned.len() as u64, &|place| {
         let (scope, pinned) = &pinned[place as usize];
         let is_whole = pinned.states <= most_states;

@@ -6,7 +6,7 @@
 use std::{
     env,
     ffi::OsStr,
-    io::{BufRead, BufReader, Read},
+    io::{BufRead, BufReader, Read, Write},
     mem,
     path::Path,
     process::{self, Command, ExitStatus, Output, Stdio},
@@ -34,9 +34,29 @@ const NOT_INHERITED: &[&str] = &[
     "BASH_ENV",
 ];
 
-/// Chooses the size of a slow test: `long` if `SYNOD_LONG_TESTS` is set, as in CI, and `short` for plain `cargo test`.
+/// Chooses the size of a slow test: `short` for plain `cargo test`, and `long` if `SYNOD_LONG_TESTS` is set.
+///
+/// A test that chooses `short` adds its name to the file that `SYNOD_SHORT_TESTS` names, so that CI can run its long form.
+///
+/// # Panics
+/// The caller is not the thread of a test, so that CI would not learn the test's name.
 pub fn short_or_long<T>(short: T, long: T) -> T {
-    if env::var_os("SYNOD_LONG_TESTS").is_some() { long } else { short }
+    if runs_long_form() { long } else { short }
+}
+
+fn runs_long_form() -> bool {
+    let thread = std::thread::current();
+    let test = thread.name().expect("`short_or_long` is called by the thread of the test itself");
+    if env::var_os("SYNOD_LONG_TESTS").is_some() {
+        return true;
+    }
+    if let Some(path) = env::var_os("SYNOD_SHORT_TESTS") {
+        let file = std::fs::OpenOptions::new().create(true).append(true).open(path);
+        // One write keeps the line whole when several tests append at once.
+        let written = file.and_then(|mut file| file.write_all(format!("{test}\n").as_bytes()));
+        written.expect("the file that SYNOD_SHORT_TESTS names can be written");
+    }
+    false
 }
 
 /// A command line. The methods that configure it are those of [`Command`].

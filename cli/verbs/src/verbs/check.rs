@@ -1,7 +1,7 @@
 //! `synod check`: every behaviour of a small cluster within a budget of faults.
 use std::{
     io::Write as _,
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     path::{Path, PathBuf},
     sync::atomic::Ordering,
     time::{Duration, Instant},
@@ -159,14 +159,22 @@ fn write(entry: &Entry, exploration: &Exploration, mut folder: Folder) -> anyhow
 }
 
 /// Serves stateright's Explorer until somebody presses Ctrl-C.
+#[cfg(feature = "stateright")]
 fn serve(name: &str, check: &Check, options: &Options, address: SocketAddr) -> Result<(), Failure> {
     // The server panics if it cannot listen at the address, so the address is tried first.
-    TcpListener::bind(address)
+    std::net::TcpListener::bind(address)
         .map_err(|error| Failure::environment(anyhow::anyhow!("--explore {address}: {error}")))?;
     let ready = |scope: String| {
         eprintln!("{name}: states and actions at http://{address}/ until you press Ctrl-C; {scope}");
     };
     (check.serve)(options, address, &ready).map_err(Failure::usage)
+}
+
+#[cfg(not(feature = "stateright"))]
+fn serve(name: &str, _: &Check, _: &Options, _: SocketAddr) -> Result<(), Failure> {
+    Err(Failure::usage(anyhow::anyhow!(
+        "--explore: this program was built without stateright; use `cargo x check {name}`"
+    )))
 }
 
 pub(super) fn progress() -> ProgressBar {

@@ -14,7 +14,7 @@ use synod_lab_core::{
     record::{Limit, Wanted},
 };
 use synod_simulator::{Config, Fault};
-use synod_telemetry::{Detail, Spans, jaeger_json, live::Target, otlp_json, trace_file::Header};
+use synod_telemetry::{Detail, Spans, jaeger_json, otlp_json, trace_file::Header};
 
 use crate::{
     args::{FileKind, RunArgs},
@@ -25,11 +25,16 @@ use crate::{
     verbs::{ends_without_a_trace, is_terminal},
 };
 
+#[cfg(feature = "otlp")]
 mod export;
+#[cfg(not(feature = "otlp"))]
+mod no_export;
 mod options;
 mod report;
 mod rules;
-use export::Exported;
+use export::{Exported, Target};
+#[cfg(not(feature = "otlp"))]
+use no_export as export;
 pub(crate) use options::{Options, has_enough_nodes};
 use report::{Report, Written};
 

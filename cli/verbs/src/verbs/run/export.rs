@@ -8,9 +8,10 @@ use anstream::eprintln;
 use serde_json::{Value, json};
 use synod_lab_core::styles::DIM;
 use synod_protocol::Time;
+pub(super) use synod_telemetry::live::Target;
 use synod_telemetry::{
     Spans,
-    live::{Change, Delivery, ExportError, Exporter, Target},
+    live::{Change, Delivery, ExportError, Exporter},
 };
 
 use crate::{failure::Failure, verbs::grouped};
@@ -21,7 +22,7 @@ pub(super) struct Exported {
     /// The service of the first story: Jaeger's search begins with it.
     service: Option<String>,
     longest: Option<LongestWait>,
-    pub(super) outcome: Result<Delivery, ExportError>,
+    outcome: Result<Delivery, ExportError>,
 }
 
 /// The call for which a client waited longest, as the receiver has it.
@@ -61,6 +62,10 @@ impl Exported {
         });
         let first = spans.traces.first().map(|story| spans.services[story.spans[0].service].clone());
         Exported { endpoint: target.endpoint(), service: first, longest, outcome }
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.outcome.is_err()
     }
 
     /// Prints errors and warnings about the export on stderr.

@@ -42,7 +42,7 @@ type Verdict = (&'static str, Option<bool>, String);
 impl Report {
     pub(super) fn exit(&self) -> Exit {
         match (self.verdict(), &self.exported) {
-            (Exit::Holds, Some(exported)) if exported.outcome.is_err() => Exit::Environment,
+            (Exit::Holds, Some(exported)) if exported.has_failed() => Exit::Environment,
             (exit, _) => exit,
         }
     }
