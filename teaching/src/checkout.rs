@@ -1,9 +1,11 @@
 //! The checkout of Synod that labs are cut from.
 use std::{
     collections::BTreeMap,
-    fs,
+    env, fs,
     path::{Path, PathBuf},
 };
+
+use synod_teaching_sources::Tree;
 
 use crate::{Error, Lab, Result, error::read, open_labs::FOLDER as OPEN};
 
@@ -16,30 +18,43 @@ const COURSES: &str = "teaching/courses";
 #[derive(Clone, Debug)]
 pub struct Checkout {
     root: PathBuf,
+    /// It came with this program in a release, and the machine may have no Cargo.
+    pub(crate) is_installed: bool,
 }
 
 impl Checkout {
-    /// Opens the checkout in this folder, or else the one that this program was built from.
+    /// Opens the checkout in this folder. Without a folder, it opens the one that was installed with this program, or else the one that
+    /// the program was built from.
     ///
     /// # Errors
     /// There is none.
     pub fn open(folder: Option<&Path>) -> Result<Checkout> {
-        let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let root = folder.unwrap_or(&built_from).canonicalize().ok();
-        match (root.filter(|root| root.join(COURSES).is_dir()), folder) {
-            (Some(root), _) => Ok(Checkout { root }),
+        match (Tree::find(folder, COURSES), folder) {
+            (Some(Tree { root, is_installed, .. }), _) => Ok(Checkout { root, is_installed }),
             (None, Some(folder)) => Err(Error::Usage(format!(
                 "--path {}: there is no checkout of Synod, which has the folder {COURSES}",
                 folder.display()
             ))),
-            (None, None) => Err(Error::Usage(
-                "the checkout that this program was built from is gone; say where one is: --path DIR".into(),
-            )),
+            (None, None) => {
+                Err(Error::Usage(format!("{}; say where a checkout is: --path DIR", Tree::MISSING)))
+            }
         }
     }
 
     pub fn root(&self) -> &Path {
         &self.root
+    }
+
+    /// The folder in which submissions are built unless the user names one. An installed tree belongs to its installer.
+    pub(crate) fn build_dir(&self) -> PathBuf {
+        if !self.is_installed {
+            return self.root.join("target/labs");
+        }
+        let named = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+        let cache = named("XDG_CACHE_HOME")
+            .or_else(|| named("LOCALAPPDATA"))
+            .or_else(|| Some(named("HOME")?.join(".cache")));
+        cache.map_or("target".into(), |cache| cache.join("synod")).join("labs")
     }
 
     /// All labs that are cut from an algorithm, in the order of a course.

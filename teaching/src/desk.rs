@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use crate::{
     Bodies, Error, Grade, Limits, Part, Project, Result, Scored, Story, Submission,
     limits::{self, Ended},
-    manifests::digest,
+    manifests::{LIBRARY, digest},
     project::SOLUTION,
 };
 
@@ -204,7 +204,7 @@ impl<'a> Desk<'a> {
     }
 
     fn shown(&self, text: &str) -> String {
-        shown(text, &[&self.folder(), self.project.checkout.root()])
+        shown(text, &[&self.folder(), Path::new(LIBRARY)])
     }
 }
 

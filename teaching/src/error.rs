@@ -37,6 +37,12 @@ impl Error {
     }
 }
 
+impl From<synod_teaching_sources::Error> for Error {
+    fn from(error: synod_teaching_sources::Error) -> Error {
+        Error::Io { path: error.path, source: error.source }
+    }
+}
+
 /// Reads a text file. Git may have checked it out with the line ends of Windows.
 pub(crate) fn read(path: &Path) -> Result<String> {
     Ok(fs::read_to_string(path).map_err(Error::at(path))?.replace("\r\n", "\n"))

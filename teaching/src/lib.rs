@@ -20,6 +20,7 @@ mod open;
 mod plant;
 mod manifests;
 mod handout;
+mod hints;
 mod project;
 pub use project::Project;
 

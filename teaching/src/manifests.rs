@@ -1,10 +1,14 @@
 //! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
-use std::{collections::BTreeMap, hash::Hasher, path::Path};
+use std::hash::Hasher;
 
 use fnv::FnvHasher;
+use synod_teaching_sources::{Library, Origin, Workspace};
 use toml::{Table, Value};
 
-use crate::{Checkout, Lab, Result, checkout::Files};
+use crate::{Checkout, Lab, Result, checkout::Files, hints};
+
+/// The folder of a project that has its copy of Synod's library.
+pub(crate) const LIBRARY: &str = "given/synod";
 
 /// A crate that the project has a copy of.
 #[derive(Clone, Debug)]
@@ -84,25 +88,36 @@ const HOT: [&str; 6] = [
     "synod-teaching-pointer",
 ];
 
-/// Writes the manifests of a project in `folder`.
-pub(crate) fn manifests(checkout: &Checkout, lab: &Lab, given: &[Given], folder: &Path) -> Result<Files> {
-    let root = table(checkout, lab, "Cargo.toml")?;
-    let workspace = root.get("workspace").and_then(|it| it.get("dependencies")?.as_table());
-    let workspace = workspace.ok_or_else(|| lab.wrong("the checkout has no [workspace.dependencies]"))?;
-    let lines = |dependencies: &Table, up: &str| -> Result<String> {
+/// Returns the manifests of a project, and the library that they name unless it comes from `git`. No other project has the same `identity`.
+pub(crate) fn manifests(
+    checkout: &Checkout,
+    lab: &Lab,
+    given: &[Given],
+    identity: u64,
+    git: Option<&str>,
+) -> Result<(Files, Option<Library>)> {
+    let (workspace, mut needed) = (Workspace::read(checkout.root())?, Vec::new());
+    let mut lines = |dependencies: &Table, up: &str| -> Result<String> {
+        let library = format!("{up}{LIBRARY}/");
         let line = |(name, own): (&String, &Value)| {
-            let value = match given.iter().find(|it| it.name == *name) {
-                Some(it) => format!("{{ path = \"{up}{}\", package = \"{}\" }}", it.folder, it.package()),
-                None => resolved(checkout, own, workspace.get(name))
-                    .ok_or_else(|| lab.wrong(format!("{name} is not among the [workspace.dependencies]")))?,
-            };
-            Ok(format!("{name} = {value}\n"))
+            if let Some(it) = given.iter().find(|it| it.name == *name) {
+                return Ok(format!(
+                    "{name} = {{ path = \"{up}{}\", package = \"{}\" }}\n",
+                    it.folder,
+                    it.package()
+                ));
+            }
+            let dependency =
+                workspace.dependency("", name, own).map_err(|error| lab.wrong(error.source.to_string()))?;
+            let line = dependency.line(git.map_or(Origin::Copy(&library), Origin::Git));
+            needed.push(dependency);
+            Ok(line)
         };
         dependencies.iter().map(line).collect()
     };
     // Projects that share a target folder would share the builds of packages with equal names and versions, and Cargo could take the
     // solution of one for that of another.
-    let version = format!("0.1.0+{:016x}", digest(&folder.to_string_lossy()));
+    let version = format!("0.1.0+{identity:016x}");
     let package = |name: &str| {
         format!(
             "[package]\nname = \"{name}\"\nversion = \"{version}\"\nedition = \"2024\"\npublish = false\n"
@@ -139,12 +154,9 @@ pub(crate) fn manifests(checkout: &Checkout, lab: &Lab, given: &[Given], folder:
         .replace("DEPENDENCIES\n", &lines(&of_the_workspace(common(lab, given)), "")?)
         .replace("HARNESS\n", &lines(&of_the_workspace(["synod-teaching-judge", "proc-macro2"]), "")?);
     files.insert("Cargo.toml".into(), manifest);
-    let manifest = quoted(&checkout.root().join("Cargo.toml").to_string_lossy());
-    files.insert(
-        ".cargo/config.toml".into(),
-        include_str!("../template/config.toml").replace("MANIFEST", &manifest),
-    );
-    Ok(files)
+    files.insert(format!("{}/Cargo.toml", hints::PROGRAM), package("cargo-lab"));
+    files.insert(".cargo/config.toml".into(), include_str!("../template/config.toml").into());
+    Ok((files, git.is_none().then(|| Library::of(&workspace, &needed)).transpose()?))
 }
 
 /// The lab that the manifest of a project names.
@@ -160,35 +172,6 @@ fn table(checkout: &Checkout, lab: &Lab, path: &str) -> Result<Table> {
 fn of_the_workspace<'a>(names: impl IntoIterator<Item = &'a str>) -> Table {
     let inherited = || Value::Table(Table::from_iter([("workspace".to_owned(), Value::Boolean(true))]));
     names.into_iter().map(|name| (name.to_owned(), inherited())).collect()
-}
-
-/// A dependency as a crate outside of the workspace has to write it.
-fn resolved(checkout: &Checkout, own: &Value, of_the_workspace: Option<&Value>) -> Option<String> {
-    let keys = |value: &Value| -> BTreeMap<String, Value> {
-        match value {
-            Value::Table(table) => table.clone().into_iter().collect(),
-            version => [("version".to_owned(), version.clone())].into(),
-        }
-    };
-    let mut all = keys(own);
-    if all.remove("workspace").is_some() {
-        for (key, value) in keys(of_the_workspace?) {
-            match (all.get_mut(&key), value) {
-                (Some(Value::Array(features)), Value::Array(more)) => features.extend(more),
-                (_, value) => drop(all.insert(key, value)),
-            }
-        }
-    }
-    if let Some(Value::String(path)) = all.get_mut("path") {
-        *path = checkout.root().join(&*path).to_string_lossy().into_owned();
-    }
-    // JSON and TOML write strings, booleans and lists of them alike.
-    let pair = |(key, value)| Some(format!("{key} = {}", serde_json::to_string(&value).ok()?));
-    Some(format!("{{ {} }}", all.into_iter().map(pair).collect::<Option<Vec<_>>>()?.join(", ")))
-}
-
-fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
 }
 
 /// FNV-1a. The standard library's hash may change with its version, and seeds are derived from this one.

@@ -1,10 +1,12 @@
 //! Open labs: the student writes a whole node in Python, Go or Rust, and a judge tests the program from outside.
 //!
-//! The labs are folders of `teaching/open/`. Their judge is a crate there, which is built when it is first needed.
+//! The labs are folders of `teaching/open/`. Their judge is a crate there. An installed `synod` has it built in. With a checkout,
+//! it is built when it is first needed, so that it fits the labs of that checkout.
 mod language;
 mod sources;
 
 use std::{
+    env,
     ffi::OsString,
     fs::{self, File},
     path::{Path, PathBuf},
@@ -30,12 +32,10 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
         format!("| `{}` | {} | {} | {} |\n", part.name, part.points, part.holds, part.needs.join(", "))
     };
     let parts: String = lab.parts.iter().map(row).collect();
-    let manifest = checkout.root().join("Cargo.toml");
-    let command = format!("cargo run --quiet --manifest-path {} -p synod-teaching --", manifest.display());
     let how = checkout.read(&format!("{FOLDER}/empty/README.md.in"))?.replace("COMMAND", "synod lab");
     let readme = format!(
         "# {}\n\n{handout}\n## Parts\n\nAll times are virtual. A part gives all of its points or none, and counts only if those that it needs hold.\n\n\
-         | part | points | holds if | needs |\n|---|--:|---|---|\n{parts}\n{how}\nIf `synod` is not installed, use this in place of `synod lab`:\n\n    {command}\n",
+         | part | points | holds if | needs |\n|---|--:|---|---|\n{parts}\n{how}\nIf `synod` is not installed, go to a checkout of Synod, and use `cargo lab status DIR` and `cargo lab hint DIR`\nwith the path of this folder.\n",
         lab.title
     );
     let mut sources = language.empty(checkout)?;
@@ -44,9 +44,13 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     sources.0.insert(".gitignore".into(), b"/synod-failures\n/target\n__pycache__\n".into());
     sources.write(folder)?;
     let (shown, file) = (folder.display(), language.main_file());
+    let (command, first_run) = match checkout.is_installed {
+        true => ("synod lab", ""),
+        false => ("cargo lab", "The first run builds the judge, which takes a minute. "),
+    };
     Ok(format!(
-        "{shown}: {}. The handout is README.md, and you write {file}.\n\nNext:  cargo lab status {shown}\n\n\
-         The first run builds the judge, which takes a minute. Its first part fails.\n",
+        "{shown}: {}. The handout is README.md, and you write {file}.\n\nNext:  {command} status {shown}\n\n\
+         {first_run}The first part fails.\n",
         lab.title
     ))
 }
@@ -56,25 +60,37 @@ pub(crate) struct Grader<'a> {
     checkout: &'a Checkout,
     lab: &'a Lab,
     options: DeskOptions,
-    judge: PathBuf,
+    /// The program of the judge, and its first arguments.
+    judge: (PathBuf, &'static [&'static str]),
     /// Another grader of this lab waits for the lock.
     _lock: File,
 }
 
 impl<'a> Grader<'a> {
-    pub(crate) fn open(checkout: &'a Checkout, lab: &'a Lab, options: &DeskOptions) -> Result<Grader<'a>> {
+    /// `has_judge` says whether this program answers to `lab judge`.
+    pub(crate) fn open(
+        checkout: &'a Checkout,
+        lab: &'a Lab,
+        options: &DeskOptions,
+        has_judge: bool,
+    ) -> Result<Grader<'a>> {
         let folder = &options.folder;
         let folder =
             fs::create_dir_all(folder).and_then(|()| folder.canonicalize()).map_err(Error::at(folder))?;
         let path = folder.join(format!("{}.lock", lab.name));
         let lock =
             File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
-        let mut build = Command::new(cargo());
-        build
-            .args(["build", "--package", "synod-teaching-open-judge"])
-            .args(options.release.then_some("--release"));
-        let built = language::cargo_build(build.current_dir(checkout.root()), &folder.join("open-judge"))?;
-        let judge = built.map_err(|told| Error::Build { lab: lab.name.clone(), told })?;
+        let judge = if has_judge && checkout.is_installed {
+            (env::current_exe().map_err(Error::at("the path of this program"))?, &["lab", "judge", "--"][..])
+        } else {
+            let mut build = Command::new(cargo());
+            build
+                .args(["build", "--package", "synod-teaching-open-judge"])
+                .args(options.release.then_some("--release"));
+            let built =
+                language::cargo_build(build.current_dir(checkout.root()), &folder.join("open-judge"))?;
+            (built.map_err(|told| Error::Build { lab: lab.name.clone(), told })?, &[][..])
+        };
         Ok(Grader { checkout, lab, options: DeskOptions { folder, ..options.clone() }, judge, _lock: lock })
     }
 
@@ -143,8 +159,9 @@ impl<'a> Grader<'a> {
     fn judge(&self, program: &[OsString], part: &Part, failures: Option<&Path>) -> Result<Option<Story>> {
         let limits = self.options.limits;
         for first_seed in self.options.first_seeds() {
-            let mut command = limits.command(&self.judge);
+            let mut command = limits.command(&self.judge.0);
             command
+                .args(self.judge.1)
                 .args([&self.lab.name, &part.name])
                 .args(program)
                 .current_dir(self.folder())

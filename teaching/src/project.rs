@@ -5,8 +5,8 @@ use crate::{
     Bodies, Checkout, Error, Lab, Result,
     checkout::Files,
     cut::Cut,
-    handout,
-    manifests::{Given, manifests},
+    handout, hints,
+    manifests::{Given, LIBRARY, digest, manifests},
     mutate::{listed, mutants_of},
     open::opened,
     plant::plant,
@@ -123,9 +123,17 @@ impl Project {
     /// # Errors
     /// A file cannot be read or written.
     pub fn write(&self, folder: &Path) -> Result {
+        self.write_with(folder, None)
+    }
+
+    /// With the URL of a repository, the project depends on that, and gets no copy of the library.
+    pub(crate) fn write_with(&self, folder: &Path, git: Option<&str>) -> Result {
         fs::create_dir_all(folder).map_err(Error::at(folder))?;
         let folder = folder.canonicalize().map_err(Error::at(folder))?;
-        let mut files = manifests(&self.checkout, &self.lab, &self.given, &folder)?;
+        // A project may be moved away, and another one be started in the same folder.
+        let identity = digest(&format!("{folder:?} {:?} {:?}", self.lab.parts, self.sources));
+        let (mut files, library) = manifests(&self.checkout, &self.lab, &self.given, identity, git)?;
+        files.extend(hints::program(&self.lab, &self.sources));
         files.extend(self.sources.clone());
         let handout = self.checkout.read(&format!("teaching/courses/{}/handout.md", self.lab.name))?;
         files.insert("README.md".into(), handout::readme(&self.lab, &handout, self.lines()?));
@@ -143,7 +151,7 @@ impl Project {
                 written.map_err(Error::at(&path))?;
             }
         }
-        Ok(())
+        Ok(library.map_or(Ok(()), |library| library.write(&folder.join(LIBRARY)))?)
     }
 }
 

@@ -1,18 +1,20 @@
 //! The command line of `synod lab`, and the output of its subcommands.
 use std::{
-    env, fs,
+    env,
+    ffi::OsString,
+    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     process::Command,
 };
 
-use clap::{Args, Subcommand, value_parser};
+use clap::{Args, Subcommand, builder::NonEmptyStringValueParser, value_parser};
 
 use crate::{
     Checkout, Desk, DeskOptions, Error, Format, Grade, Lab, Limits, Mutation, Project, Result, Submission,
     check,
     desk::{SECRET, cargo},
-    hand_in, mutate,
+    hand_in, hints, mutate,
     open_labs::{self, Grader, Language},
     project::SOLUTION,
     rules::admitted,
@@ -26,7 +28,7 @@ pub struct LabArgs {
     #[command(subcommand)]
     verb: Verb,
 
-    /// Take the labs from this checkout of Synod [default: the one that this program was built from]
+    /// Take the labs from this checkout of Synod [default: the sources that this program was installed with, or built from]
     #[arg(long, value_name = "DIR", global = true)]
     path: Option<PathBuf>,
 }
@@ -45,6 +47,9 @@ enum Verb {
         /// The language of an open lab [default: python]
         #[arg(long, value_name = "NAME")]
         language: Option<Language>,
+        /// Depend on Synod in this Git repository, and copy no library into the project. An open lab needs neither
+        #[arg(long, value_name = "URL", value_parser = NonEmptyStringValueParser::new())]
+        git: Option<String>,
     },
     /// Test all parts of your project, and add up the points
     Status {
@@ -89,7 +94,16 @@ enum Verb {
         #[command(flatten)]
         desk: DeskArgs,
     },
+    /// Judge one part of an open lab; the grader starts this
+    #[command(hide = true)]
+    Judge {
+        #[arg(last = true)]
+        words: Vec<OsString>,
+    },
 }
+
+/// The judge of the open labs, for a program that links it. The error says what is wrong with the words.
+type Judge = fn(Vec<OsString>) -> std::result::Result<(), String>;
 
 #[derive(Debug, Args)]
 struct GradeArgs {
@@ -123,7 +137,7 @@ struct DeskArgs {
     /// Build with more optimisation; the points do not depend on it
     #[arg(long)]
     release: bool,
-    /// The build directory [default: target/labs in the checkout]
+    /// The build directory [default: target/labs in a checkout, or else synod/labs in your cache directory]
     #[arg(long = "build-dir", visible_alias = "desk", value_name = "DIR")]
     desk: Option<PathBuf>,
 }
@@ -137,7 +151,7 @@ impl DeskArgs {
             )));
         }
         Ok(DeskOptions {
-            folder: self.desk.clone().unwrap_or_else(|| checkout.root().join("target/labs")),
+            folder: self.desk.clone().unwrap_or_else(|| checkout.build_dir()),
             secret,
             jobs: self.jobs,
             release: self.release,
@@ -152,7 +166,13 @@ impl LabArgs {
     /// # Errors
     /// The arguments make no sense, a lab does not fit the reference, or the machine is in the way.
     pub fn run(&self, out: &mut dyn Write) -> Result<bool> {
-        let checkout = &Checkout::open(self.path.as_deref())?;
+        self.run_with_judge(out, None)
+    }
+
+    /// Does the same in a program that has these arguments under `lab`. With a judge, an installed program grades open labs without Cargo.
+    #[doc(hidden)]
+    pub fn run_with_judge(&self, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
+        let (checkout, has_judge) = (&Checkout::open(self.path.as_deref())?, judge.is_some());
         let mut print = |text: &str| match out.write_all(text.as_bytes()) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
                 Err(Error::at("standard output")(error))
@@ -161,16 +181,17 @@ impl LabArgs {
         };
         match &self.verb {
             Verb::List => print(&list(checkout)?)?,
-            Verb::Start { name, folder, language } => {
-                print(&start(checkout, name, folder.as_deref().unwrap_or(Path::new(name)), *language)?)?;
+            Verb::Start { name, folder, language, git } => {
+                let folder = folder.as_deref().unwrap_or(Path::new(name));
+                print(&start(checkout, name, folder, *language, git.as_deref())?)?;
             }
-            Verb::Status { folder } => return status(checkout, folder, &mut print),
+            Verb::Status { folder } => return status(checkout, folder, has_judge, &mut print),
             Verb::Hint { part, level, lab } => print(&hint(checkout, lab.as_deref(), part.clone(), *level)?)?,
-            Verb::Grade(args) => return grade(checkout, args, &mut print),
+            Verb::Grade(args) => return grade(checkout, args, has_judge, &mut print),
             Verb::Check { names, verbose, desk } => {
                 let options = desk.options(checkout)?;
                 return each(checkout, names, checkout.all_labs()?, |lab| match lab.is_open {
-                    true => Grader::open(checkout, lab, &options)?.check(*verbose, &mut print),
+                    true => Grader::open(checkout, lab, &options, has_judge)?.check(*verbose, &mut print),
                     false => check(&Project::cut(checkout, lab)?, &options, *verbose, &mut print),
                 });
             }
@@ -184,6 +205,11 @@ impl LabArgs {
                     ))),
                     false => mutate(&Project::cut(checkout, lab)?, &options, how, &mut print),
                 });
+            }
+            Verb::Judge { words } => {
+                let judge =
+                    judge.ok_or_else(|| Error::Usage("only `synod lab` has the judge built in".into()))?;
+                judge(words.clone()).map_err(Error::Usage)?;
             }
         }
         Ok(true)
@@ -215,7 +241,13 @@ fn list(checkout: &Checkout) -> Result<String> {
     Ok(text)
 }
 
-fn start(checkout: &Checkout, name: &str, folder: &Path, language: Option<Language>) -> Result<String> {
+fn start(
+    checkout: &Checkout,
+    name: &str,
+    folder: &Path,
+    language: Option<Language>,
+    git: Option<&str>,
+) -> Result<String> {
     let lab = checkout.lab(name)?;
     let shown = folder.display();
     if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none()) {
@@ -231,7 +263,7 @@ fn start(checkout: &Checkout, name: &str, folder: &Path, language: Option<Langua
         )));
     }
     let project = Project::cut(checkout, &lab)?;
-    project.write(folder)?;
+    project.write_with(folder, git)?;
     Ok(format!(
         "\
 {shown}: {}. The handout is README.md, and you write {SOLUTION}.
@@ -258,12 +290,17 @@ fn project_around(checkout: &Checkout, folder: &Path) -> Result<(Lab, PathBuf)> 
 }
 
 /// Runs the project's own tests, which are built already.
-fn status(checkout: &Checkout, folder: &Path, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
+fn status(
+    checkout: &Checkout,
+    folder: &Path,
+    has_judge: bool,
+    print: &mut dyn FnMut(&str) -> Result,
+) -> Result<bool> {
     let (lab, folder) = project_around(checkout, folder)?;
     print(&format!("{}\n\n", lab.title))?;
     if lab.is_open {
         let failures = folder.join("synod-failures");
-        let grader = Grader::open(checkout, &lab, &DeskOptions::new(checkout.root().join("target/labs")))?;
+        let grader = Grader::open(checkout, &lab, &DeskOptions::new(checkout.build_dir()), has_judge)?;
         let grade =
             grader.grade(&folder, Some(&failures), &|part| drop(writeln!(io::stderr(), "testing {part}")))?;
         if let Some((part, _)) = grade.failed().next() {
@@ -308,12 +345,15 @@ fn hint(checkout: &Checkout, lab: Option<&str>, part: Option<String>, level: u8)
             names.join(", ")
         )));
     };
-    let hints = (1..=level).zip(&part.hints).map(|(level, hint)| format!("{level}. {}\n", hint.trim()));
-    let more = if level < 3 { format!("\nMore: add --level {}\n", level + 1) } else { String::new() };
-    Ok(format!("{name} holds if {}.\n\n{}{more}", part.holds, hints.collect::<String>()))
+    Ok(hints::hint(part, level))
 }
 
-fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
+fn grade(
+    checkout: &Checkout,
+    args: &GradeArgs,
+    has_judge: bool,
+    print: &mut dyn FnMut(&str) -> Result,
+) -> Result<bool> {
     let GradeArgs { folders, lab, format, desk } = args;
     if *format == Format::Gradescope && folders.len() > 1 {
         return Err(Error::Usage("--format gradescope is for one submission; csv and json take many".into()));
@@ -334,11 +374,8 @@ fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> R
     let lab = checkout.lab(name)?;
     let options = desk.options(checkout)?;
     // Progress goes to stderr, and grading goes on if nobody reads it.
-    let _ = writeln!(
-        io::stderr(),
-        "building {name} in {}; the first time takes minutes",
-        options.folder.display()
-    );
+    let wait = if lab.is_open && checkout.is_installed { "" } else { "; the first time takes minutes" };
+    let _ = writeln!(io::stderr(), "building {name} in {}{wait}", options.folder.display());
     let grade_all = |grade: &dyn Fn(&Path) -> Result<Grade>| {
         let one = |(folder, nth): (&PathBuf, usize)| {
             let _ = writeln!(io::stderr(), "[{nth}/{}] {}", folders.len(), folder.display());
@@ -347,7 +384,7 @@ fn grade(checkout: &Checkout, args: &GradeArgs, print: &mut dyn FnMut(&str) -> R
         folders.iter().zip(1..).map(one).collect::<Result<Vec<Grade>>>()
     };
     let grades = if lab.is_open {
-        let grader = Grader::open(checkout, &lab, &options)?;
+        let grader = Grader::open(checkout, &lab, &options, has_judge)?;
         grade_all(&|folder| grader.grade(folder, None, &|_| {}))?
     } else {
         let project = Project::cut(checkout, &lab)?;

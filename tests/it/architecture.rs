@@ -139,7 +139,13 @@ const RULES: &[Rule] = &[
     ),
     rule("concurrency-pi", &[], &[], "the calculus needs no other crate"),
     rule("teaching-pointer", &[], &[], "a course lab's given code depends on it, and must build quickly"),
-    rule("teaching", &[], ANY, "it reads source text and starts Cargo, and so builds in seconds"),
+    rule("teaching-sources", &[], ANY, "it copies crates as files, and every build of the program has it"),
+    rule(
+        "teaching",
+        &["teaching-sources"],
+        ANY,
+        "it reads source text and starts Cargo, and so builds in seconds",
+    ),
     rule("teaching-open-judge", &["lab-maelstrom"], ANY, "it sees a submission only as a program"),
     rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),
     // The lab, and what builds on it.

@@ -26,14 +26,31 @@ fn a_project_is_written_under_its_own_name() {
         template("tests/faults.rs").replace("use register::", "use my_register::")
     );
     assert!(read("src/main.rs").contains("Entry::of::<my_register::Register>"), "{}", read("src/main.rs"));
-    // Cargo understands it.
-    let mut cargo = Program::new(env!("CARGO"));
-    let read_manifest = cargo.args(["metadata", "--no-deps", "--offline", "--format-version=1"]);
-    let metadata = read_manifest.current_dir(here.join("my-register")).output();
-    let text = stdout(&metadata);
-    assert!(metadata.status.success() && text.contains("\"name\":\"my-register\""), "{}", stderr(&metadata));
-    let library = Path::new(CHECKOUT).join("synod").canonicalize().expect("it is there");
-    assert!(text.contains(&format!("\"path\":{:?}", library.display().to_string())), "{text}");
+}
+
+#[test]
+fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
+    let here = folder("new-moved");
+    for (line, has_raft) in [("new mine", false), ("new mine --algorithms", true)] {
+        assert_eq!(synod(&here, line).status.code(), Some(0));
+        let moved = here.canonicalize().expect("it is there").join(format!("moved with {has_raft}"));
+        fs::rename(here.join("mine"), &moved).expect("it was written");
+        // With the checkout's versions, Cargo needs no network.
+        fs::copy(Path::new(CHECKOUT).join("Cargo.lock"), moved.join("Cargo.lock")).expect("it is there");
+        let features = if has_raft { "synod/algorithms" } else { "synod/library" };
+        let mut cargo = Program::new(env!("CARGO"));
+        cargo.args(["tree", "--offline", "--prefix=none", "--features", features]);
+        let tree = cargo.current_dir(&moved).output();
+        assert!(tree.status.success(), "{}", stderr(&tree));
+        let tree = stdout(&tree);
+        let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("synod")).collect();
+        assert!(ours.len() > 10 && ours.iter().all(|line| line.contains("moved with")), "{tree}");
+        for file in ["tla/raft/Raft.tla", "runtime/proto/synod.proto", "cli/verbs/template/tests/faults.rs"] {
+            assert!(moved.join("synod").join(file).is_file(), "a feature needs {file}");
+        }
+        assert_eq!(moved.join("synod/raft").exists(), has_raft);
+        assert!(!moved.join("synod/simulator/tests").exists());
+    }
 }
 
 #[test]
@@ -61,9 +78,11 @@ fn the_library_is_taken_from_where_somebody_says() {
         "{}",
         manifest("a")
     );
+    assert!(!here.join("a/synod").exists() && !manifest("a").contains("exclude"), "nothing is copied");
     let output = synod(&here, &format!("new deep/b --path {CHECKOUT}"));
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    assert!(manifest("deep/b").contains("\nsynod = { path = \"/"), "{}", manifest("deep/b"));
+    assert!(manifest("deep/b").contains("\nsynod = { path = \"synod/synod\" }\n"), "{}", manifest("deep/b"));
+    assert!(here.join("deep/b/synod/synod/src/lib.rs").is_file());
 }
 
 #[test]

@@ -118,7 +118,8 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
         cargo.args(line.split(' ')).current_dir(here.join(project));
         ended(cargo.env("CARGO_BUILD_BUILD_DIR", desk().join("target")))
     };
-    assert_eq!(lab(&here, "start ping mine").0, Some(0));
+    assert_eq!(lab(&here, "start ping elsewhere").0, Some(0));
+    fs::rename(here.join("elsewhere"), here.join("mine")).unwrap();
     let unit_test = "#[cfg(test)] mod tests { #[test] fn mine() { crate::install(); assert!(std::env::args().count() > 0); } }";
     hand_in(&here, "solved", &(solution("") + unit_test));
     let (code, told, error) = cargo("solved", "test");
@@ -162,6 +163,20 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
     let (code, status, _) =
         ended(command(&here, "status mine").env("CARGO_BUILD_BUILD_DIR", desk().join("target")));
     assert!(code == Some(1) && status.ends_with("\n10 of 100 points\n"), "{status}");
+    let (own_code, own_status, error) = cargo("mine", "lab status");
+    assert_eq!((own_code, own_status), (code, status), "{error}");
+
+    // A copy has the same versions, and its solution is older than the build of the original.
+    assert!(Program::shell("cp -Rp mine copy").current_dir(&here).output().status.success());
+    fs::write(here.join("copy/src/solution.rs"), solution("")).unwrap();
+    fs::File::open(here.join("copy/src/solution.rs")).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert!(cargo("copy", "lab status").1.ends_with("\n100 of 100 points\n"));
+    fs::write(
+        here.join("copy/given/rules.rs"),
+        fs::read_to_string(here.join("mine/given/rules.rs")).unwrap() + "\n",
+    )
+    .unwrap();
+    assert!(cargo("copy", "lab status").1.contains("the grader will note: given/rules.rs differs"));
 }
 
 #[derive(Deserialize)]

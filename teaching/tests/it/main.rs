@@ -11,6 +11,7 @@ use synod_tests_child::Program;
 mod labs;
 mod open_labs;
 mod verbs;
+mod moved;
 mod formats;
 mod hand_ins;
 #[cfg(all(feature = "grading-tests", target_os = "linux"))]

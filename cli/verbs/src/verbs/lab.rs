@@ -29,7 +29,7 @@ pub(crate) struct LabArgs {
 /// # Errors
 /// The arguments make no sense, a lab does not fit the reference, or the machine is in the way.
 pub(crate) fn lab(LabArgs { args }: &LabArgs) -> Result<Exit, Failure> {
-    match args.run(&mut io::stdout()) {
+    match args.run_with_judge(&mut io::stdout(), Some(synod_teaching_open_judge::judge)) {
         Ok(true) => Ok(Exit::Holds),
         Ok(false) => Ok(Exit::Violated),
         Err(error) if error.is_of_the_machine() => Err(Failure::environment(error)),

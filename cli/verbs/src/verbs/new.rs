@@ -6,8 +6,9 @@ use std::{
 
 use anstream::println;
 use anyhow::anyhow;
-use clap::Args;
+use clap::{Args, builder::NonEmptyStringValueParser};
 use synod_lab_core::again::word;
+use synod_teaching_sources::{Library, Origin, Tree, Workspace};
 
 use crate::{
     exit::{self, Exit},
@@ -18,8 +19,8 @@ const EXAMPLES: &str = "\
 Examples:
   synod new my-register                       a primary-backup register, with its tests
   synod new my-tests --library                an adapter that tests an existing library
-  synod new my-register --path ../synod       depend on this checkout of Synod
-  synod new my-register --git https://…       depend on a Git repository";
+  synod new my-register --path ../synod       copy the library from this checkout of Synod
+  synod new my-register --git https://…       depend on a Git repository, and copy nothing";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
@@ -32,12 +33,16 @@ pub(crate) struct NewArgs {
     #[arg(long)]
     pub library: bool,
 
-    /// Depend on this checkout of Synod [default: the one that this program was built from]
+    /// Also copy Synod's own algorithms, for the feature `synod/algorithms`
+    #[arg(long, conflicts_with = "git")]
+    pub algorithms: bool,
+
+    /// Copy the library from this checkout of Synod [default: the sources that this program was installed with, or built from]
     #[arg(long, value_name = "DIR", conflicts_with = "git")]
     pub path: Option<PathBuf>,
 
-    /// Depend on Synod in this Git repository
-    #[arg(long, value_name = "URL")]
+    /// Depend on Synod in this Git repository, and copy nothing
+    #[arg(long, value_name = "URL", value_parser = NonEmptyStringValueParser::new())]
     pub git: Option<String>,
 }
 
@@ -68,8 +73,19 @@ const LIBRARY_FILES: &Files = &[
 /// Paths and texts.
 type Files = [(&'static str, &'static str)];
 
-/// How the template names the library.
-const DEPENDENCY: &str = "synod = \"0.1.0\"\n";
+/// How the templates keep the copy of the library out of their workspaces.
+const EXCLUDE: &str = "exclude = [\"synod\"]\n";
+
+/// The folder of that copy.
+const COPY: &str = "synod";
+
+/// How a project gets Synod. No registry has it, and the path of a checkout would hold on this machine only.
+struct Dependency {
+    /// The line of the manifest.
+    line: String,
+    /// A project that names a repository has none.
+    copy: Option<Library>,
+}
 
 /// Writes the project, and says what to type next.
 ///
@@ -99,6 +115,12 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
         )),
         _ => Failure::environment(anyhow!("{} cannot be written: {error}", folder.display())),
     })?;
+    if dependency.copy.is_some() {
+        println!(
+            "{}: a copy of Synod's library; commit it with the project",
+            word(&folder.join(COPY).display().to_string())
+        );
+    }
     if args.library {
         println!(
             "\
@@ -129,30 +151,35 @@ The first build takes some minutes.",
     Ok(Exit::Holds)
 }
 
-/// The line of the manifest that names the library. It names a path or a repository, because no registry has the library yet.
-fn dependency(args: &NewArgs) -> Result<String, Failure> {
-    // JSON and TOML quote alike.
-    let quoted = |text: &str| serde_json::Value::from(text).to_string();
+fn dependency(args: &NewArgs) -> Result<Dependency, Failure> {
     if let Some(url) = &args.git {
-        return Ok(format!("synod = {{ git = {} }}\n", quoted(url)));
+        // JSON and TOML quote alike.
+        let line = format!("synod = {{ git = {} }}", serde_json::Value::from(&**url));
+        return Ok(Dependency { line, copy: None });
     }
-    let built_from = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let checkout = args.path.clone().unwrap_or_else(built_from);
-    let library = checkout.join("synod").canonicalize().ok().filter(|it| it.join("Cargo.toml").is_file());
-    match (library, &args.path) {
-        (Some(library), _) => Ok(format!("synod = {{ path = {} }}\n", quoted(&library.to_string_lossy()))),
-        (None, Some(path)) => Err(Failure::usage(anyhow!(
-            "--path {}: there is no checkout of Synod, which has a file synod/Cargo.toml",
-            path.display()
-        ))),
-        (None, None) => Err(Failure::usage(anyhow!(
-            "the checkout that this program was built from is gone; say where the library is: --path DIR or --git URL"
-        ))),
-    }
+    let tree = Tree::find(args.path.as_deref(), "synod/Cargo.toml").ok_or_else(|| {
+        Failure::usage(match &args.path {
+            Some(path) => anyhow!(
+                "--path {}: there is no checkout of Synod, which has a file synod/Cargo.toml",
+                path.display()
+            ),
+            None => anyhow!("{}; say where the library is: --path DIR or --git URL", Tree::MISSING),
+        })
+    })?;
+    let copied = || -> synod_teaching_sources::Result<Dependency> {
+        let workspace = Workspace::read(&tree.root)?;
+        let synod = workspace.inherited("synod")?;
+        let line = synod.line(Origin::Copy(&format!("{COPY}/"))).trim_end().to_owned();
+        // The project may turn on any feature later. Few projects need the algorithms, which are half of the crates.
+        let mut features = workspace.features(&synod)?;
+        features.retain(|feature| args.algorithms || feature != "algorithms");
+        Ok(Dependency { line, copy: Some(Library::of(&workspace, &[synod.with_features(features)])?) })
+    };
+    copied().map_err(Failure::environment)
 }
 
 /// Writes all files or none. The folder must not exist, or be empty.
-fn write(files: &Files, folder: &Path, name: &str, dependency: &str) -> io::Result<()> {
+fn write(files: &Files, folder: &Path, name: &str, dependency: &Dependency) -> io::Result<()> {
     if let Some(parent) = folder.parent() {
         fs::create_dir_all(parent)?;
     }
@@ -166,7 +193,8 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &str) -> io::Resu
             let path = folder.join(file);
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
             fs::write(path, named(text, name, dependency))
-        })
+        })?;
+        dependency.copy.iter().try_for_each(|copy| copy.write(&folder.join(COPY)).map_err(io::Error::other))
     };
     write().inspect_err(|_| {
         // Errors here are ignored, because the first one is reported.
@@ -174,6 +202,7 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &str) -> io::Resu
             let _ = fs::remove_dir_all(folder);
             return;
         }
+        let _ = fs::remove_dir_all(folder.join(COPY));
         for (file, _) in files {
             let _ = fs::remove_file(folder.join(file));
         }
@@ -184,10 +213,12 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &str) -> io::Resu
 }
 
 /// A file of the template with the names of this project.
-fn named(text: &str, name: &str, dependency: &str) -> String {
+fn named(text: &str, name: &str, dependency: &Dependency) -> String {
+    let lines = text.lines().map(|line| if line.starts_with("synod = ") { &dependency.line } else { line });
+    let text: String = lines.flat_map(|line| [line, "\n"]).collect();
     text.replace("name = \"register\"", &format!("name = \"{name}\""))
         .replace("package.register]", &format!("package.{name}]"))
-        .replace(DEPENDENCY, dependency)
+        .replace(EXCLUDE, if dependency.copy.is_some() { EXCLUDE } else { "" })
         .replace("-- run register`", &format!("-- run {name}`"))
         .replace("register::", &format!("{}::", name.replace('-', "_")))
 }

@@ -1,0 +1,46 @@
+//! The judge of the open labs. `synod lab` starts it in a process of its own for each part.
+//!
+//! The judge reads a line with the first seed from stdin, so that no submission sees a secret seed. For a student, a second line names a
+//! folder: then a failure is shrunk, and its files are kept there. The judge prints the feedback as a JSON string, or null if the part holds.
+#![doc(hidden)]
+mod broadcast;
+mod raft;
+mod shards;
+mod store;
+mod trial;
+
+use std::{ffi::OsString, io, process, thread, time::Duration};
+
+use trial::Trial;
+
+/// A node that sleeps in its handlers uses no processor time, so only this limit on real time ends its part.
+const MOST_MINUTES: u64 = 30;
+
+/// Judges the part that the words name: `LAB PART PROGRAM [ARGUMENT…]`. The caller then ends its process.
+///
+/// # Errors
+/// The words name no part, or no program.
+pub fn judge(words: Vec<OsString>) -> Result<(), String> {
+    let mut words = words.into_iter();
+    let [lab, part] = [(); 2].map(|()| words.next().unwrap_or_default().to_string_lossy().into_owned());
+    let mut lines = io::stdin().lines().map_while(Result::ok);
+    let first_seed = lines.next().and_then(|line| line.parse().ok()).unwrap_or(0);
+    let trial = Trial { command: words.collect(), first_seed, folder: lines.next().map(Into::into) };
+    let parts = match &*lab {
+        "open-broadcast" => broadcast::PARTS,
+        "open-raft" => raft::PARTS,
+        "open-shards" => shards::PARTS,
+        _ => &[],
+    };
+    let Some((_, judge)) = parts.iter().find(|(name, _)| *name == part && !trial.command.is_empty()) else {
+        return Err(format!("the judge has no part {part:?} of {lab:?}, or was given no program"));
+    };
+    thread::spawn(|| {
+        thread::sleep(Duration::from_secs(60 * MOST_MINUTES));
+        println!("\"it did not end within {MOST_MINUTES} minutes of real time: does a handler sleep?\"");
+        // The nodes end with this process.
+        process::exit(0)
+    });
+    println!("{}", serde_json::Value::from(judge(&trial).err()));
+    Ok(())
+}
