@@ -101,7 +101,9 @@ fn read(folder: &Path, prefix: &str, files: &mut Files) -> Result {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         // Runs leave folders such as `synod-out` and `synod-failures`.
         let is_left_out = prefix.is_empty() && (LEFT_OUT.contains(&&*name) || name.starts_with("synod-"));
-        if is_left_out || name.starts_with('.') || path.join("Cargo.toml").exists() {
+        // pip compiles the Python files of a wheel, and the result has their absolute paths.
+        let is_junk = name.starts_with('.') || name == "__pycache__";
+        if is_left_out || is_junk || path.join("Cargo.toml").exists() {
             continue;
         } else if path.is_dir() {
             read(&path, &format!("{prefix}{name}/"), files)?;
@@ -159,7 +161,7 @@ warnings = \"allow\"
 mod tests {
     use super::*;
 
-    const TREE: [(&str, &str); 12] = [
+    const TREE: [(&str, &str); 13] = [
         ("LICENSE-APACHE", ""),
         ("LICENSE-MIT", ""),
         (
@@ -177,6 +179,7 @@ mod tests {
         ),
         ("top/src/lib.rs", ""),
         ("top/src/tests/kept.rs", ""),
+        ("top/src/__pycache__/a.pyc", ""),
         ("top/tests/it.rs", ""),
         ("top/synod-out/trace.jsonl", ""),
         ("top/inner/Cargo.toml", "[package]\nname = 'inner'"),
