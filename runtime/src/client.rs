@@ -159,6 +159,7 @@ pub(crate) struct Connections {
 
 impl Connections {
     /// It must be called inside a runtime.
+    #[cfg(unix)]
     pub(crate) fn new(config: &Config) -> Result<Connections, Error> {
         Connections::to(config, None)
     }
@@ -216,6 +217,7 @@ impl Connections {
         statuses
     }
 
+    #[cfg(unix)]
     pub(crate) async fn call(
         &mut self,
         session: Session,

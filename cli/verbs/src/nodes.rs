@@ -21,6 +21,7 @@ mod cluster;
 mod folder;
 #[cfg(unix)]
 mod torture;
+#[cfg(unix)]
 mod twin;
 mod client;
 mod recovery;
@@ -114,6 +115,7 @@ struct Watching {
 
 impl Watching {
     /// The options as a child process gets them.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only `cluster` and `torture` start children"))]
     fn arguments(&self) -> Vec<OsString> {
         let mut arguments: Vec<OsString> = Vec::new();
         if let Some(endpoint) = &self.otlp {
