@@ -115,7 +115,7 @@ pub fn target() -> Result<PathBuf> {
 /// features for third-party crates, and compile most crates again.
 pub const FEATURE_TESTS: &str = "test --locked --features synod-model-check/default,synod/algorithms,synod/program,synod/spec,synod-cli/spec,synod-cli/nodes \
     -p synod -p synod-chain-replication-raft-lab -p synod-cli -p synod-cli-verbs -p synod-lab-core -p synod-runtime \
-    -p synod-teaching-open-judge -p synod-telemetry -p synod-tla -p synod-xtask";
+    -p synod-telemetry -p synod-tla -p synod-xtask";
 
 /// A program that is built with these tests: `synod`, `tlc`, `synod-mutants`.
 pub fn built_for_tests(program: &str) -> Result<PathBuf> {

@@ -3,13 +3,14 @@ use std::fs;
 
 use synod_lab::ALGORITHMS;
 use synod_telemetry::trace_file::Reader;
+use synod_tests_child::short_or_long;
 
 use crate::{again, folder, stderr, stdout, synod};
 
 #[test]
 fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
     let here = folder("lectures");
-    for name in ALGORITHMS.iter().map(|entry| entry.name()) {
+    for name in ALGORITHMS.iter().step_by(short_or_long(5, 1)).map(|entry| entry.name()) {
         let output = synod(&here, &format!("run {name} --lecture --files none"));
         let text = stdout(&output);
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{text}");

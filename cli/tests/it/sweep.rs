@@ -3,6 +3,7 @@
 use std::fs;
 
 use serde_json::Value;
+use synod_tests_child::short_or_long;
 
 use crate::{folder, interrupted, stderr, stdout, synod};
 
@@ -125,9 +126,10 @@ fn an_interrupted_sweep_reports_what_it_did() {
 
 #[test]
 fn the_doctor_finds_every_seed_to_be_one_run() {
-    let output = synod(&folder("doctor"), "doctor --determinism --seeds 3..9");
+    let (seeds, runs) = short_or_long(("3..4", 3), ("3..9", 18));
+    let output = synod(&folder("doctor"), &format!("doctor --determinism --seeds {seeds}"));
     assert_eq!(output.status.code(), Some(0), "{}{}", stdout(&output), stderr(&output));
-    assert!(stdout(&output).contains("seeds 3..9: 18 further runs"), "{}", stdout(&output));
+    assert!(stdout(&output).contains(&format!("seeds {seeds}: {runs} further runs")), "{}", stdout(&output));
 }
 
 #[test]

@@ -10,10 +10,10 @@ use synod_tests_child::short_or_long;
 use crate::complaints;
 
 /// Plain `cargo test` explores a scope to its end if it has at most this many states, or is the smallest of its algorithm.
-const MOST_STATES: u64 = 15_000;
+const MOST_STATES: u64 = 5_000;
 
 /// Plain `cargo test` explores about this many states of each other scope.
-const FIRST_STATES: u64 = 2_000;
+const FIRST_STATES: u64 = 1_000;
 
 /// What a scope comes to.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]

@@ -8,6 +8,7 @@ use synod_lab_core::{
     sweep::{Options, plan::Seeds, sweep, tally::Tally},
 };
 use synod_simulator::Tally as Situations;
+use synod_tests_child::short_or_long;
 
 /// `SYNOD_SEEDS=2000 cargo test --release -p synod-raft-lab sweep` runs that many seeds.
 pub fn seeds() -> Option<u64> {
@@ -44,13 +45,15 @@ pub fn swept<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -
     swept.tally
 }
 
-/// Checks that a short sweep finds no violation, and reaches each situation of [`Simulated::sometimes`].
+/// Checks that a short sweep finds no violation. The long form has enough seeds to check that they reach each situation of
+/// [`Simulated::sometimes`].
 pub fn sweep_holds<A: Simulated>() {
     let (name, faults) = (A::NAME, A::FAULTS);
-    let mut tallies = vec![swept::<A>(seeds().unwrap_or(60), faults, &[])];
+    let is_long = seeds().is_some() || short_or_long(false, true);
+    let mut tallies = vec![swept::<A>(seeds().unwrap_or(if is_long { 60 } else { 10 }), faults, &[])];
     if faults.contains(&Fault::Wipe) {
         // So few seeds hardly ever draw a cluster that can do without a disk, and then lose one.
-        tallies.push(swept::<A>(20, &[Fault::Wipe], &[("nodes", "7")]));
+        tallies.push(swept::<A>(if is_long { 20 } else { 3 }, &[Fault::Wipe], &[("nodes", "7")]));
     }
     let mut sometimes = Situations::default();
     for Tally { violated, undecided, sometimes: these, .. } in &tallies {
@@ -65,5 +68,7 @@ pub fn sweep_holds<A: Simulated>() {
         situations >= 4,
         "{name} names {situations} situations in `Simulated::sometimes`: name four or more, to see what its runs test"
     );
-    assert_eq!(sometimes.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {sometimes:?}");
+    if is_long {
+        assert_eq!(sometimes.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {sometimes:?}");
+    }
 }

@@ -403,7 +403,7 @@ fn is_linearizable(text: &str) -> bool {
 #[test]
 fn histories_in_jepsens_forms_agree_with_a_search() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
-    let count = asked.unwrap_or(short_or_long(1_500, 6_000)).div_ceil(KINDS.len() as u64);
+    let count = asked.unwrap_or(short_or_long(750, 6_000)).div_ceil(KINDS.len() as u64);
     for kind in KINDS {
         let mut random = Random::new(22);
         let (mut judged, mut linearizable) = (0, 0);

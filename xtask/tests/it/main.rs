@@ -1,3 +1,4 @@
-//! Tests of `cargo x mutants`: the repository's mutants fit its source, and the command judges a small workspace correctly.
+//! Tests of `cargo x`: the repository's mutants fit its source, `mutants` judges a small workspace correctly, and CI leaves out no test.
 mod catalog;
+mod ci;
 mod verdicts;

@@ -15,6 +15,7 @@ use synod_protocol::{
     by_hand::alone::{self, survives},
 };
 use synod_raft::{self as raft, AppendEntries, LastLog, Outcome, Payload, RaftMessage, Term};
+use synod_tests_child::short_or_long;
 
 /// Near the beginning, where messages meet, and near the end of all that can be counted.
 fn number() -> impl Strategy<Value = u64> + Clone {
@@ -151,7 +152,7 @@ fn whatever() -> impl Strategy<Value = Whatever> {
 const FOUND_OUT: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(512))]
+    #![proptest_config(ProptestConfig::with_cases(short_or_long(64, 512)))]
 
     /// Three masters and a chain of two, one master and a chain of one: whatever messages, timers and requests come, each
     /// action writes one record, terms and epochs never decrease, and the disk says what the memory says.

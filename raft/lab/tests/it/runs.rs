@@ -4,12 +4,13 @@ use synod_raft_lab::raft::Raft;
 use synod_simulator::Fault;
 
 use synod_lab_checks::{complaint, complaints, config, run, seeds, size};
+use synod_tests_child::short_or_long;
 
 /// Five nodes under all faults. The runs are shorter than those of the program, unless somebody asked for many.
 #[test]
 fn raft_holds_under_all_faults() {
     let size = if seeds().is_some() { Usual::default() } else { size(5, 1_000, 25) };
-    holds(seeds().unwrap_or(60), |seed| {
+    holds(seeds().unwrap_or(short_or_long(8, 60)), |seed| {
         complaint::<Raft>(&run::<Raft>(&config::<Raft>(seed, &size, &Fault::ALL), &mut ()))
     });
 }
