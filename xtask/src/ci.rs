@@ -130,7 +130,17 @@ fn long() -> Result<()> {
     let names = fs::read_to_string(&path).unwrap_or_default();
     let names: BTreeSet<&str> = names.lines().collect();
     ensure!(!names.is_empty(), "{} names no test; run `cargo x ci --only test,long`", path.display());
-    must_hold(cargo("test --locked --quiet --tests -- --exact").args(names).env("SYNOD_LONG_TESTS", "1"))
+    let ran = path.with_file_name("long-tests.txt");
+    fs::write(&ran, "").with_context(|| format!("cannot write {}", ran.display()))?;
+    let mut test = cargo("test --locked --quiet --tests -- --exact");
+    must_hold(test.args(&names).env("SYNOD_LONG_TESTS", "1").env("SYNOD_SHORT_TESTS", &ran))?;
+    let ran = fs::read_to_string(&ran).with_context(|| format!("cannot read {}", ran.display()))?;
+    let missing: Vec<_> = names.iter().filter(|name| ran.lines().all(|line| line != **name)).collect();
+    ensure!(
+        missing.is_empty(),
+        "no long form ran for {missing:?}; call `short_or_long` from the thread of a #[test]"
+    );
+    Ok(())
 }
 
 fn features() -> Result<()> {

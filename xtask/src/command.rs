@@ -3,6 +3,7 @@ use std::{
     env, fmt,
     path::{Path, PathBuf},
     process::{Command, ExitCode},
+    sync::LazyLock,
 };
 
 use anyhow::{Context, Result, ensure};
@@ -99,8 +100,15 @@ pub fn must_hold(command: &mut Command) -> Result<()> {
 }
 
 pub fn root() -> &'static Path {
-    let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-    here.parent().unwrap_or(here)
+    // Cargo does not build again after a checkout is moved or copied, so the folder that it names now comes first.
+    static HERE: LazyLock<PathBuf> = LazyLock::new(|| {
+        let is_ours = env::var_os("CARGO_PKG_NAME").is_some_and(|name| name == env!("CARGO_PKG_NAME"));
+        env::var_os("CARGO_MANIFEST_DIR")
+            .filter(|_| is_ours)
+            .unwrap_or(env!("CARGO_MANIFEST_DIR").into())
+            .into()
+    });
+    HERE.parent().unwrap_or(&HERE)
 }
 
 /// Where builds go: this program lies there as well.
@@ -115,7 +123,7 @@ pub fn target() -> Result<PathBuf> {
 /// features for third-party crates, and compile most crates again.
 pub const FEATURE_TESTS: &str = "test --locked --features synod-model-check/default,synod/algorithms,synod/program,synod/spec,synod-cli/spec,synod-cli/nodes \
     -p synod -p synod-chain-replication-raft-lab -p synod-cli -p synod-cli-verbs -p synod-lab-core -p synod-runtime \
-    -p synod-telemetry -p synod-tla -p synod-xtask";
+    -p synod-runtime-driver -p synod-telemetry -p synod-tla -p synod-xtask";
 
 /// A program that is built with these tests: `synod`, `tlc`, `synod-mutants`.
 pub fn built_for_tests(program: &str) -> Result<PathBuf> {

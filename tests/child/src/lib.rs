@@ -36,27 +36,20 @@ const NOT_INHERITED: &[&str] = &[
 
 /// Chooses the size of a slow test: `short` for plain `cargo test`, and `long` if `SYNOD_LONG_TESTS` is set.
 ///
-/// A test that chooses `short` adds its name to the file that `SYNOD_SHORT_TESTS` names, so that CI can run its long form.
-///
-/// # Panics
-/// The caller is not the thread of a test, so that CI would not learn the test's name.
+/// The test adds its name to the file that `SYNOD_SHORT_TESTS` names. CI runs the long forms by these names, and checks that each
+/// has run, so call this from the test's own thread.
 pub fn short_or_long<T>(short: T, long: T) -> T {
-    if runs_long_form() { long } else { short }
+    note_name();
+    if env::var_os("SYNOD_LONG_TESTS").is_some() { long } else { short }
 }
 
-fn runs_long_form() -> bool {
-    let thread = std::thread::current();
-    let test = thread.name().expect("`short_or_long` is called by the thread of the test itself");
-    if env::var_os("SYNOD_LONG_TESTS").is_some() {
-        return true;
-    }
-    if let Some(path) = env::var_os("SYNOD_SHORT_TESTS") {
-        let file = std::fs::OpenOptions::new().create(true).append(true).open(path);
-        // One write keeps the line whole when several tests append at once.
-        let written = file.and_then(|mut file| file.write_all(format!("{test}\n").as_bytes()));
-        written.expect("the file that SYNOD_SHORT_TESTS names can be written");
-    }
-    false
+fn note_name() {
+    let Some(path) = env::var_os("SYNOD_SHORT_TESTS") else { return };
+    let line = format!("{}\n", thread::current().name().unwrap_or("(a thread without a name)"));
+    let file = std::fs::OpenOptions::new().create(true).append(true).open(path);
+    // One write keeps the line whole when several tests append at once.
+    file.and_then(|mut file| file.write_all(line.as_bytes()))
+        .expect("SYNOD_SHORT_TESTS names a writable file");
 }
 
 /// A command line. The methods that configure it are those of [`Command`].
