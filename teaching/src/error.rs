@@ -32,6 +32,32 @@ impl Error {
         matches!(self, Error::Io { .. } | Error::Build { .. })
     }
 
+    /// As [`at`](Error::at), for a program that cannot be started. If it is not installed, the error says what it is needed for.
+    pub(crate) fn starting(program: impl AsRef<Path>) -> impl FnOnce(io::Error) -> Error {
+        move |source| {
+            let advice = match program.as_ref().file_stem().and_then(|name| name.to_str()) {
+                Some("cargo") => {
+                    "install Rust with rustup. With a wheel or an archive of Synod, open labs in Python or Go need no Rust"
+                }
+                Some("go") => "a node in Go needs Go on the PATH",
+                Some("python" | "python3") => "a node in Python needs it on the PATH",
+                _ => "",
+            };
+            let is_missing = source.kind() == io::ErrorKind::NotFound && !advice.is_empty();
+            let why =
+                || io::Error::new(io::ErrorKind::NotFound, format!("this program was not found; {advice}"));
+            Error::at(program)(if is_missing { why() } else { source })
+        }
+    }
+
+    /// As [`at`](Error::at), for the folder in which submissions are built.
+    pub(crate) fn in_build_dir(path: &Path) -> impl FnOnce(io::Error) -> Error {
+        move |source| {
+            let why = format!("{source}; `lab grade --build-dir DIR` builds in another folder");
+            Error::at(path)(io::Error::new(source.kind(), why))
+        }
+    }
+
     pub(crate) fn at(path: impl AsRef<Path>) -> impl FnOnce(io::Error) -> Error {
         move |source| Error::Io { path: path.as_ref().to_owned(), source }
     }

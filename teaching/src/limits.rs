@@ -62,7 +62,7 @@ impl Limits {
 pub(crate) fn run(command: &mut Command, input: &str) -> Result<Ended> {
     let program = command.get_program().to_owned();
     let piped = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = piped.spawn().map_err(Error::at(&program))?;
+    let mut child = piped.spawn().map_err(Error::starting(&program))?;
     // A process that ends before it has read this is judged by how it ended.
     let _ = child.stdin.take().map(|mut stdin| stdin.write_all(input.as_bytes()));
     let stderr = child.stderr.take();

@@ -43,7 +43,7 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     sources.0.insert(MARK.into(), format!("{}\n", lab.name).into());
     sources.0.insert(".gitignore".into(), b"/synod-failures\n/target\n__pycache__\n".into());
     sources.write(folder)?;
-    let (shown, file) = (folder.display(), language.main_file());
+    let (shown, file) = (crate::verbs::word(folder), language.main_file());
     let (command, first_run) = match checkout.is_installed {
         true => ("synod lab", ""),
         false => ("cargo lab", "The first run builds the judge, which takes a minute. "),
@@ -53,6 +53,23 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
          {first_run}The first part fails.\n",
         lab.title
     ))
+}
+
+/// Fails if a submission needs a program that is not installed, so that a class is not graded halfway.
+pub(crate) fn check_tools(submissions: &[PathBuf]) -> Result {
+    let mut checked = Vec::new();
+    for submission in submissions {
+        if let Ok((language, _)) = Sources::of_submission(submission)
+            && !checked.contains(&language)
+        {
+            let why = |error| {
+                std::io::Error::other(format!("nothing was graded, because this submission needs {error}"))
+            };
+            language.check_tool().map_err(|error| Error::at(submission)(why(error)))?;
+            checked.push(language);
+        }
+    }
+    Ok(())
 }
 
 /// Builds submissions of one lab, and has the judge test them.
@@ -75,8 +92,9 @@ impl<'a> Grader<'a> {
         has_judge: bool,
     ) -> Result<Grader<'a>> {
         let folder = &options.folder;
-        let folder =
-            fs::create_dir_all(folder).and_then(|()| folder.canonicalize()).map_err(Error::at(folder))?;
+        let folder = fs::create_dir_all(folder)
+            .and_then(|()| folder.canonicalize())
+            .map_err(Error::in_build_dir(folder))?;
         let path = folder.join(format!("{}.lock", lab.name));
         let lock =
             File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;

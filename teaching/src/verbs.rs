@@ -8,7 +8,8 @@ use std::{
     process::Command,
 };
 
-use clap::{Args, Subcommand, builder::NonEmptyStringValueParser, value_parser};
+use clap::{Args, Subcommand, value_parser};
+use synod_teaching_sources::{git_url, is_vacant, workspace_note};
 
 use crate::{
     Checkout, Desk, DeskOptions, Error, Format, Grade, Lab, Limits, Mutation, Project, Result, Submission,
@@ -48,7 +49,7 @@ enum Verb {
         #[arg(long, value_name = "NAME")]
         language: Option<Language>,
         /// Depend on Synod in this Git repository, and copy no library into the project. An open lab needs neither
-        #[arg(long, value_name = "URL", value_parser = NonEmptyStringValueParser::new())]
+        #[arg(long, value_name = "URL", value_parser = git_url)]
         git: Option<String>,
     },
     /// Test all parts of your project, and add up the points
@@ -249,10 +250,10 @@ fn start(
     git: Option<&str>,
 ) -> Result<String> {
     let lab = checkout.lab(name)?;
-    let shown = folder.display();
-    if folder.exists() && !fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none()) {
+    let shown = word(folder);
+    if folder.exists() && !is_vacant(folder) {
         return Err(Error::Usage(format!(
-            "{shown} exists already, and nothing in it was changed; give another folder"
+            "{shown} exists already, and nothing in it was changed; give a new or empty folder"
         )));
     }
     if lab.is_open {
@@ -264,9 +265,10 @@ fn start(
     }
     let project = Project::cut(checkout, &lab)?;
     project.write_with(folder, git)?;
+    let note = workspace_note(folder).map(|note| note + "\n").unwrap_or_default();
     Ok(format!(
         "\
-{shown}: {}. The handout is README.md, and you write {SOLUTION}.
+{note}{shown}: {}. The handout is README.md, and you write {SOLUTION}.
 
 Next:  cd {shown}
        cargo test
@@ -275,6 +277,12 @@ The first build takes a few minutes. Its first test fails, and says what to writ
 ",
         project.lab.title
     ))
+}
+
+/// A path as one word of a shell's command line.
+pub(crate) fn word(path: &Path) -> String {
+    let path = path.display().to_string();
+    if path.contains(char::is_whitespace) { format!("\"{path}\"") } else { path }
 }
 
 /// The lab of the project that has this folder in it, and the project's own folder.
@@ -314,7 +322,7 @@ fn status(
     }
     let mut test = Command::new(cargo());
     test.args(["test", "--quiet", "--test", "lab", "--", "--status"]).current_dir(&folder);
-    let ended = test.output().map_err(Error::at(cargo()))?;
+    let ended = test.output().map_err(Error::starting(cargo()))?;
     // Without a verdict, the compiler has something to say.
     print(&String::from_utf8_lossy(if ended.stdout.is_empty() { &ended.stderr } else { &ended.stdout }))?;
     for note in Submission::read(&folder, &Project::cut(checkout, &lab)?).notes {
@@ -370,7 +378,7 @@ fn grade(
         claimed.iter().find(|name| 2 * claimed.iter().filter(|other| other == name).count() > claimed.len());
     let name = lab.as_ref().or(of_most);
     let name = name
-        .ok_or_else(|| Error::Usage("these folders do not agree on a lab; say which: --lab NAME".into()))?;
+        .ok_or_else(|| Error::Usage("these folders do not agree on a lab; say which: --lab NAME. For a folder of submissions, write FOLDER/*".into()))?;
     let lab = checkout.lab(name)?;
     let options = desk.options(checkout)?;
     // Progress goes to stderr, and grading goes on if nobody reads it.
@@ -384,6 +392,7 @@ fn grade(
         folders.iter().zip(1..).map(one).collect::<Result<Vec<Grade>>>()
     };
     let grades = if lab.is_open {
+        open_labs::check_tools(folders)?;
         let grader = Grader::open(checkout, &lab, &options, has_judge)?;
         grade_all(&|folder| grader.grade(folder, None, &|_| {}))?
     } else {

@@ -88,12 +88,32 @@ fn the_library_is_taken_from_where_somebody_says() {
 #[test]
 fn the_project_can_be_written_into_the_empty_folder_that_one_is_in() {
     let here = folder("new-here").join("my-lock");
-    fs::create_dir(&here).expect("a folder can be made");
+    fs::create_dir_all(here.join(".git")).expect("a folder can be made");
     let output = synod(&here, "new .");
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let manifest = fs::read_to_string(here.join("Cargo.toml")).expect("it was written");
     assert!(manifest.contains("name = \"my-lock\""), "{manifest}");
     assert_eq!(synod(&here, "new .").status.code(), Some(2), "the folder is not empty any more");
+}
+
+#[test]
+fn a_project_inside_a_workspace_says_how_to_keep_out_of_it() {
+    let here = folder("new-in-workspace");
+    fs::write(here.join("Cargo.toml"), "[workspace]\nmembers = [\"crates/*\"]\n")
+        .expect("a file can be made");
+    let said = stdout(&synod(&here, "new crates/sim --library"));
+    assert!(said.contains("add `exclude = [\"crates/sim\"]` there"), "{said}");
+}
+
+#[test]
+fn a_class_is_not_graded_halfway_if_a_compiler_is_missing() {
+    let here = folder("lab-without-go");
+    assert_eq!(synod(&here, "lab start open-broadcast ann --language go").status.code(), Some(0));
+    let mut program = Program::new(env!("CARGO_BIN_EXE_synod"));
+    let output = program.args(["lab", "grade", "ann"]).env("PATH", "").current_dir(&here).output();
+    assert_eq!(output.status.code(), Some(10), "{}", stderr(&output));
+    let said = "ann: nothing was graded, because this submission needs go: this program was not found";
+    assert!(stderr(&output).contains(said), "{}", stderr(&output));
 }
 
 #[test]
@@ -106,6 +126,8 @@ fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
         ("new 2pc", "\"2pc\" cannot be the name of a crate; this can: synod new my-2pc"),
         ("new sub/Register", "this can: synod new sub/register"),
         ("new synod", "this can: synod new my-synod"),
+        ("new x --git git@example.org:a/b.git", "write ssh://git@example.org/a/b.git"),
+        ("new x --git ../synod", "for a folder, use --path"),
         ("new x --path mine", "--path mine: there is no checkout of Synod"),
     ] {
         let output = synod(&here, line);

@@ -18,6 +18,8 @@ pub use workspace::{Dependency, Origin, Workspace};
 mod needed;
 mod library;
 pub use library::Library;
+mod destination;
+pub use destination::{git_url, is_vacant, workspace_note};
 
 pub type Result<T = ()> = std::result::Result<T, Error>;
 

@@ -37,6 +37,22 @@ impl Language {
         }
     }
 
+    /// The program that builds a node.
+    fn tool(self) -> OsString {
+        match self {
+            Language::Python if cfg!(windows) => "python".into(),
+            Language::Python => "python3".into(),
+            Language::Go => "go".into(),
+            Language::Rust => cargo(),
+        }
+    }
+
+    /// Fails if that program cannot be started.
+    pub(super) fn check_tool(self) -> Result {
+        let argument = if self == Language::Go { "version" } else { "--version" };
+        Command::new(self.tool()).arg(argument).output().map(drop).map_err(Error::starting(self.tool()))
+    }
+
     fn folder(self, within: &str) -> String {
         format!("{FOLDER}/{within}/{}", format!("{self:?}").to_lowercase())
     }
@@ -79,15 +95,14 @@ impl Language {
             command.current_dir(folder).env_remove(SECRET);
             command
         };
-        let python: OsString = if cfg!(windows) { "python" } else { "python3" }.into();
         let (mut build, program) = match self {
             Language::Rust => {
-                let mut build = command(cargo());
+                let mut build = command(self.tool());
                 build.arg("build").args((!is_trusted).then_some("--offline"));
                 return Ok(cargo_build(&mut build, target)?.map(|program| vec![program.into()]));
             }
-            Language::Python => (command(python.clone()), vec![python, folder.join("node.py").into()]),
-            Language::Go => (command("go".into()), vec![target.join("node.exe").into()]),
+            Language::Python => (command(self.tool()), vec![self.tool(), folder.join("node.py").into()]),
+            Language::Go => (command(self.tool()), vec![target.join("node.exe").into()]),
         };
         if self == Language::Go {
             build

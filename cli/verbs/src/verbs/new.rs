@@ -6,9 +6,9 @@ use std::{
 
 use anstream::println;
 use anyhow::anyhow;
-use clap::{Args, builder::NonEmptyStringValueParser};
+use clap::Args;
 use synod_lab_core::again::word;
-use synod_teaching_sources::{Library, Origin, Tree, Workspace};
+use synod_teaching_sources::{Library, Origin, Tree, Workspace, git_url, is_vacant, workspace_note};
 
 use crate::{
     exit::{self, Exit},
@@ -42,7 +42,7 @@ pub(crate) struct NewArgs {
     pub path: Option<PathBuf>,
 
     /// Depend on Synod in this Git repository, and copy nothing
-    #[arg(long, value_name = "URL", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "URL", value_parser = git_url)]
     pub git: Option<String>,
 }
 
@@ -110,11 +110,14 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
     let files = if args.library { LIBRARY_FILES } else { FILES };
     write(files, folder, &name, &dependency).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => Failure::usage(anyhow!(
-            "{} exists already, and nothing in it was changed; give another name",
+            "{} exists already, and nothing in it was changed; give a new or empty folder",
             folder.display()
         )),
         _ => Failure::environment(anyhow!("{} cannot be written: {error}", folder.display())),
     })?;
+    if let Some(note) = workspace_note(folder) {
+        println!("{note}");
+    }
     if dependency.copy.is_some() {
         println!(
             "{}: a copy of Synod's library; commit it with the project",
@@ -157,10 +160,12 @@ fn dependency(args: &NewArgs) -> Result<Dependency, Failure> {
         let line = format!("synod = {{ git = {} }}", serde_json::Value::from(&**url));
         return Ok(Dependency { line, copy: None });
     }
-    let tree = Tree::find(args.path.as_deref(), "synod/Cargo.toml").ok_or_else(|| {
+    let tree = Tree::find(args.path.as_deref(), "synod/Cargo.toml");
+    // The copy in another project has that file too, and no workspace.
+    let tree = tree.filter(|tree| tree.root.join("Cargo.toml").is_file()).ok_or_else(|| {
         Failure::usage(match &args.path {
             Some(path) => anyhow!(
-                "--path {}: there is no checkout of Synod, which has a file synod/Cargo.toml",
+                "--path {}: there is no checkout of Synod; name a clone, or share/synod of a release",
                 path.display()
             ),
             None => anyhow!("{}; say where the library is: --path DIR or --git URL", Tree::MISSING),
@@ -183,9 +188,10 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &Dependency) -> i
     if let Some(parent) = folder.parent() {
         fs::create_dir_all(parent)?;
     }
-    let is_empty = || fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
     let is_new = match fs::create_dir(folder) {
-        Err(error) if error.kind() != io::ErrorKind::AlreadyExists || !is_empty() => return Err(error),
+        Err(error) if error.kind() != io::ErrorKind::AlreadyExists || !is_vacant(folder) => {
+            return Err(error);
+        }
         made => made.is_ok(),
     };
     let write = || {
