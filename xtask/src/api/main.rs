@@ -3,7 +3,7 @@
 //! No single tool sees every break, so there are three checks:
 //!
 //! 1. The manifests keep every published crate, its folder and its features. Rustdoc's JSON has none of these.
-//! 2. cargo-semver-checks compares the JSON of each crate. It sees neither types nor re-exports from other crates.
+//! 2. cargo-semver-checks compares the JSON of each crate. It sees no types, so `signatures` compares those.
 //! 3. The release's tests and examples, and an import of each of its public paths, are type-checked against today's crates.
 use std::{
     fs::{self, File},
@@ -17,6 +17,7 @@ use synod_xtask::command::{self, Missing, cargo};
 mod manifests;
 mod paths;
 mod programs;
+mod signatures;
 mod build_dir;
 
 use build_dir::Build;
@@ -71,6 +72,7 @@ fn check(
     let build = Build::prepare(folder, &current, &released, &imports)?;
     let docs = build.document()?;
     for package in released.published() {
+        breaks.extend(signatures::changed(&package.json(&baseline)?, &package.json(&docs)?)?);
         let compatible = compare(&package.json(&baseline)?, &package.json(&docs)?);
         if !compatible.with_context(|| format!("cannot compare {}", package.name))? {
             breaks.push(format!("{}: cargo-semver-checks found the breaks above", package.name));

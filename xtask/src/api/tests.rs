@@ -71,6 +71,7 @@ fn breaks_in_the_code_fail_and_other_changes_pass() {
 
     for (file, replace, by, expected) in [
         ("base/src/lib.rs", "-> u8", "-> u16", "do not compile"),
+        ("base/src/lib.rs", "-> u8", "-> i8", "`base::size` is gone, or has other types"),
         ("front/src/lib.rs", "as length", "as len", "do not compile"),
         ("base/src/lib.rs", "Scope", "Range", "base: cargo-semver-checks found"),
     ] {

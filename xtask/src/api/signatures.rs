@@ -1,0 +1,134 @@
+//! Compares the types and bounds of public items, which cargo-semver-checks does not look at.
+//!
+//! Every change counts, also one that accepts more than before, because it can break type inference in a caller.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+
+use crate::read;
+
+/// The signatures of each public item and of its members, by the item's path.
+type Signatures = BTreeMap<String, BTreeSet<(String, String)>>;
+
+/// Names what differs between two files of rustdoc's JSON. An item that is gone, or has moved to another module, is not compared.
+pub(crate) fn changed(released: &Path, current: &Path) -> Result<Vec<String>> {
+    let (released, current) = (signatures(released)?, signatures(current)?);
+    let mut changed = Vec::new();
+    for (path, old) in &released {
+        let lost = current.get(path).into_iter().flat_map(|new| old.difference(new));
+        changed.extend(
+            lost.map(|(member, _)| format!("`{path}{member}` is gone, or has other types or bounds")),
+        );
+    }
+    Ok(changed)
+}
+
+fn signatures(file: &Path) -> Result<Signatures> {
+    let docs = Docs(read(file)?.parse().with_context(|| format!("{} is no JSON", file.display()))?);
+    let items = docs.0["index"].as_object().with_context(|| format!("{} has no index", file.display()))?;
+    let mut all = Signatures::new();
+    for (id, item) in items.iter().filter(|(_, item)| item["visibility"] == "public" && !is_hidden(item)) {
+        let path: Vec<_> = list(&docs.0["paths"][id]["path"]).filter_map(Value::as_str).collect();
+        if !path.is_empty() && item["inner"]["module"].is_null() {
+            docs.add(item, "", &Value::Null, all.entry(path.join("::")).or_default());
+        }
+    }
+    Ok(all)
+}
+
+struct Docs(Value);
+
+impl Docs {
+    /// Adds an item under `name`, and its members. `around` has the bounds of the `impl` that the item stands in.
+    fn add(&self, item: &Value, name: &str, around: &Value, to: &mut BTreeSet<(String, String)>) {
+        let Some((kind, inner)) = item["inner"].as_object().and_then(|it| it.iter().next()) else { return };
+        let inputs: Vec<_> = list(&inner["sig"]["inputs"]).map(|input| &input[1]).collect();
+        let field = (kind == "struct_field").then_some(inner);
+        let parts = json!([around, field, inner["generics"], inner["type"], inputs, inner["sig"]["output"]]);
+        to.insert((name.to_owned(), self.plain(&parts).to_string()));
+
+        let shape = &inner["kind"];
+        let lists = [
+            &shape["plain"]["fields"],
+            &shape["struct"]["fields"],
+            &shape["tuple"],
+            &inner["variants"],
+            &inner["items"],
+        ];
+        for member in lists.into_iter().flat_map(list).map(|id| self.item(id)) {
+            if member["visibility"] == "public" || member["visibility"] == "default" {
+                self.add_member(member, name, &Value::Null, to);
+            }
+        }
+        for block in list(&inner["impls"]).map(|id| self.item(id)) {
+            let (is_derived, block) =
+                (block["attrs"].to_string().contains("automatically_derived"), &block["inner"]["impl"]);
+            if block["is_synthetic"] == false && block["blanket_impl"].is_null() {
+                self.add_impl(block, is_derived, to);
+            }
+        }
+    }
+
+    fn add_member(&self, member: &Value, parent: &str, around: &Value, to: &mut BTreeSet<(String, String)>) {
+        if !is_hidden(member) {
+            self.add(
+                member,
+                &format!("{parent}::{}", member["name"].as_str().unwrap_or_default()),
+                around,
+                to,
+            );
+        }
+    }
+
+    fn add_impl(&self, block: &Value, is_derived: bool, to: &mut BTreeSet<(String, String)>) {
+        // The `where` clause of a derived trait names the types of private fields.
+        let generics = if is_derived { &block["generics"]["params"] } else { &block["generics"] };
+        let header = json!([generics, block["trait"], block["for"]]);
+        let members = list(&block["items"]).map(|id| self.item(id));
+        // A trait of another crate has no item here.
+        let of_trait = self.item(&block["trait"]["id"]);
+        if block["trait"].is_null() {
+            members
+                .filter(|it| it["visibility"] == "public")
+                .for_each(|it| self.add_member(it, "", &header, to));
+        } else if of_trait.is_null() || of_trait["visibility"] == "public" {
+            let name = format!(" as {}", self.plain(&block["trait"])["path"].as_str().unwrap_or_default());
+            to.insert((name.clone(), self.plain(&header).to_string()));
+            let types = members.filter(|it| !it["inner"]["assoc_type"].is_null());
+            types.for_each(|it| self.add_member(it, &name, &header, to));
+        }
+    }
+
+    fn item(&self, id: &Value) -> &Value {
+        &self.0["index"][id.to_string()]
+    }
+
+    /// Names each type by the last word of its path, because ids and the spelling of paths change without a break.
+    fn plain(&self, value: &Value) -> Value {
+        match value {
+            Value::Array(items) => items.iter().map(|it| self.plain(it)).collect(),
+            Value::Object(fields) if fields.contains_key("id") => {
+                let defined =
+                    list(&self.0["paths"][value["id"].to_string()]["path"]).last().and_then(Value::as_str);
+                let name = defined.or_else(|| value["path"].as_str()?.rsplit("::").next());
+                json!({ "path": name, "args": self.plain(&value["args"]) })
+            }
+            Value::Object(fields) => {
+                Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.plain(it))).collect())
+            }
+            other => other.clone(),
+        }
+    }
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+fn is_hidden(item: &Value) -> bool {
+    item["attrs"].to_string().contains("doc(hidden)")
+}
