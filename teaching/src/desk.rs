@@ -84,8 +84,9 @@ impl<'a> Desk<'a> {
     /// The folder cannot be written, or the lab does not build.
     pub fn open(project: &'a Project, options: &DeskOptions) -> Result<Desk<'a>> {
         let (name, folder) = (&project.lab.name, &options.folder);
-        let folder =
-            fs::create_dir_all(folder).and_then(|()| folder.canonicalize()).map_err(Error::in_build_dir(folder))?;
+        let folder = fs::create_dir_all(folder)
+            .and_then(|()| folder.canonicalize())
+            .map_err(Error::in_build_dir(folder))?;
         let path = folder.join(format!("{name}.lock"));
         let lock =
             File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
