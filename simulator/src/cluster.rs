@@ -27,7 +27,7 @@ pub(crate) struct Packet {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct TimerId(pub(crate) u32);
 
-/// What a node is handed.
+/// The input of a step, without its content.
 #[derive(Clone, Copy)]
 pub(crate) enum Input {
     Packet(Packet),
@@ -58,13 +58,13 @@ pub(crate) struct Turn<'a> {
     pub(crate) stream: &'a mut Stream,
 }
 
-/// What a response means for its client.
+/// The two facts about a response that the engine needs for clients and for the liveness check.
 pub(crate) struct Response {
     pub(crate) ends_session: bool,
     pub(crate) took_effect: bool,
 }
 
-/// What a boot has found on a disk that holds bytes.
+/// The result of decoding a node's disk before it boots.
 pub(crate) struct ReadBack {
     /// How many records the disk has, or the violation if they are not those that were written.
     pub(crate) records: Result<u64, Violation>,
@@ -138,10 +138,10 @@ pub(crate) trait Cluster {
     fn favourites(&self) -> Vec<NodeId>;
     /// Says whether the node is up, and has joined the cluster.
     fn is_whole(&self, id: NodeId) -> bool;
-    /// What the node still has to finish, if it is up and does not lie.
+    /// Describes the node's unfinished work. A node that is down or Byzantine has none.
     fn unsettled(&self, id: NodeId) -> Option<String>;
     fn must_converge(&self) -> bool;
-    /// What is wrong with the correct nodes together.
+    /// Describes how the correct nodes have failed to converge, if they have.
     fn disagreement(&self) -> Option<String>;
     /// Finds a node for which a predicate of the scenario holds. For an unknown name, the error has the known ones.
     fn predicate(&self, name: &str) -> Result<Option<NodeId>, Vec<&'static str>>;

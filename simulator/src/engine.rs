@@ -112,7 +112,7 @@ impl Event {
 /// The property that a run violates in which a node keeps time from passing, by timers of no length that it sets for ever.
 pub const STANDSTILL: &str = "Time goes on";
 
-/// A run ends after so many events at one time.
+/// A run ends in a violation if it has more events than this at one virtual time.
 const MAX_AT_ONCE: u64 = 100_000;
 
 impl<C> State<C> {
@@ -242,8 +242,8 @@ impl Engine<'_> {
         self.servers[place(id)].is_up
     }
 
-    /// Completes the counts at the end of the run, when the cluster keeps so many payloads. Returns the scenario's rules that never hit a
-    /// node.
+    /// Completes the counts at the end of the run, and returns the scenario's rules that never hit a node. `payloads` is the number
+    /// that the cluster still stores, which shows a leak.
     pub(crate) fn finish(&mut self, payloads: usize) -> Vec<usize> {
         let in_flight = self.packets_in_flight();
         let waiting: usize = self.servers.iter().map(|server| server.outputs.len()).sum();

@@ -18,7 +18,7 @@ const COURSES: &str = "teaching/courses";
 #[derive(Clone, Debug)]
 pub struct Checkout {
     root: PathBuf,
-    /// It came with this program in a release, and the machine may have no Cargo.
+    /// The checkout was installed with this program, and the machine may have no Cargo.
     pub(crate) is_installed: bool,
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct Driver {
     steps: Steps,
 }
 
-/// What the node has asked for.
+/// Collects the effects of the node's steps: outputs, encoded records and counts of events.
 struct Asked {
     /// The number of the last step.
     cause: u64,
@@ -54,7 +54,7 @@ struct Asked {
 struct Output {
     cause: u64,
     place: u32,
-    /// It leaves when so many records are durable.
+    /// The output is sent once this number of records is durable.
     after_records: u64,
     content: Content,
 }

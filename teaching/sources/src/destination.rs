@@ -13,7 +13,7 @@ pub fn is_vacant(folder: &Path) -> bool {
 /// Accepts the URL of a repository if Cargo does.
 ///
 /// # Errors
-/// It has no scheme. The error says what to write.
+/// The URL has no scheme. The error suggests a form that Cargo accepts.
 pub fn git_url(text: &str) -> Result<String, String> {
     if text.contains("://") {
         return Ok(text.to_owned());

@@ -26,7 +26,7 @@ use crate::{
 /// Contents by their paths, which have forward slashes.
 type Files = BTreeMap<String, Vec<u8>>;
 
-/// What a crate's own folder has, and its library is not built from.
+/// These entries of a crate's folder are not copied. The manifest is generated, and the library builds without the others.
 const LEFT_OUT: [&str; 9] = [
     "Cargo.toml",
     "LICENSE-APACHE",

@@ -15,7 +15,7 @@ pub(crate) struct Needed {
     pub(crate) manifest: Table,
     /// Each comes with the heading of its table. Those of tests are left out.
     dependencies: Vec<(String, Dependency)>,
-    /// What was asked for, in the words of a `[features]` table: `name`, `dep:name`, `name/feature` or `name?/feature`.
+    /// The enabled features and dependencies, spelled as in a `[features]` table: `name`, `dep:name`, `name/feature` or `name?/feature`.
     asked: BTreeSet<String>,
 }
 

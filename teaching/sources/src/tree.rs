@@ -9,7 +9,7 @@ use std::{
 #[non_exhaustive]
 pub struct Tree {
     pub root: PathBuf,
-    /// It was installed with this program. So it may be read-only, and the machine may have no Cargo.
+    /// The tree was installed with this program, so it may be read-only, and the machine may have no Cargo.
     pub is_installed: bool,
 }
 

@@ -64,7 +64,7 @@ impl Workspace {
     /// The dependency `name = value` of the crate in `folder`.
     ///
     /// # Errors
-    /// It inherits what the workspace does not have, or its path leaves the tree.
+    /// The dependency is inherited and the workspace does not declare it, or its path leaves the tree.
     pub fn dependency(&self, folder: &str, name: &str, value: &Value) -> Result<Dependency> {
         let wrong = |why| Error::invalid(&self.root.join(folder).join("Cargo.toml"), format!("{name} {why}"));
         let keys_of = |value: &Value| match value {
@@ -119,7 +119,7 @@ impl Dependency {
         let mut keys = self.keys.clone();
         match (&self.folder, origin) {
             (Some(folder), Origin::Copy(library)) => {
-                // A version would stand in the way when somebody replaces the copy by a later one.
+                // A version requirement would make Cargo refuse a later release of the copy.
                 keys.remove("version");
                 keys.insert("path".into(), format!("{library}{folder}").into());
             }

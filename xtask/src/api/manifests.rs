@@ -1,4 +1,4 @@
-//! What `cargo metadata` says about a workspace, and which changes of it break a user's manifest.
+//! Reads a workspace with `cargo metadata`, and finds the changes that break a user's manifest.
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
