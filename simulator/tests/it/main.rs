@@ -21,6 +21,7 @@ mod release;
 mod scenarios;
 mod storage;
 mod time_travel;
+mod timers;
 mod tolerance;
 mod toys;
 mod traffic;
