@@ -7,7 +7,7 @@ use alloc::{
 };
 use core::iter;
 
-use synod_protocol::{Effect, Loss, NodeId, Nodes, Observer, Place, Step, Violation, What};
+use synod_protocol::{Effect, Loss, NodeId, Nodes, Observer, Place, Step, Time, Violation, What};
 
 use crate::{Chord, ChordEvent, Spans, words::names};
 
@@ -24,17 +24,20 @@ pub const SINGLE_HOLDER: &str = "Single Holder";
 pub struct Watch {
     /// The size of the base.
     base: u32,
-    /// A member of the base has crashed or the network has lost a message, so only the store still promises anything.
-    is_ring_excused: bool,
+    /// The first fault that the ring does not tolerate, and its time. From then on, only the store still promises anything.
+    ring_excused: Option<(&'static str, Time)>,
 }
 
 impl Observer<Chord> for Watch {
     fn observe(&mut self, step: &Step<'_, Chord>, nodes: Nodes<'_, Chord>) -> Result<(), Violation> {
-        self.is_ring_excused |= match (&step.what, step.place) {
-            (What::Dropped { why, .. }, _) => *why != Loss::Down,
-            (What::Crashed { .. }, Place::Node(id)) => id.0 <= self.base,
-            _ => false,
+        let fault = match (&step.what, step.place) {
+            (What::Dropped { why, .. }, _) if *why != Loss::Down => Some("the network lost a message"),
+            (What::Crashed { .. }, Place::Node(id)) if id.0 <= self.base => {
+                Some("a member of the base crashed")
+            }
+            _ => None,
         };
+        self.ring_excused = self.ring_excused.or(fault.map(|fault| (fault, step.at)));
         let Place::Node(id) = step.place else { return Ok(()) };
         let Some(node) = nodes.get(id) else { return Ok(()) };
         self.base = node.config.base;
@@ -45,7 +48,7 @@ impl Observer<Chord> for Watch {
         if noted(|event| matches!(event, ChordEvent::Took { .. })) {
             single_holder(node, &mut nodes.iter().map(|(_, node)| node))?;
         }
-        if !self.is_ring_excused && noted(sets_list) {
+        if self.ring_excused.is_none() && noted(sets_list) {
             for effect in step.what.effects() {
                 if let Effect::Event(ChordEvent::Dropped { successor }) = effect
                     && node.config.is_base(*successor)
@@ -56,6 +59,12 @@ impl Observer<Chord> for Watch {
             list_is_sound(node)?;
         }
         Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        let (fault, at) =
+            self.ring_excused.filter(|_| [SILENCE, PRINCIPALS, ORDERED_LISTS].contains(&property))?;
+        Some(format!("{fault} at {at}, and the ring assumes that this never happens"))
     }
 }
 

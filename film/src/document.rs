@@ -50,6 +50,8 @@ struct Head<'a> {
     before: Vec<i64>,
     /// The properties that the run was held to.
     held: &'a [String],
+    /// The names of the properties that were not checked, and the reason.
+    not_checked: &'a [(String, String)],
     /// How many steps of the run the page does not have, and how to see them.
     left_out: Option<&'a str>,
     /// The row of the step that broke a property; -1: no step did.
@@ -149,6 +151,7 @@ pub(crate) fn document(
         why: &opening.why,
         violation: verdict.violation.as_ref(),
         held: &verdict.held,
+        not_checked: &verdict.not_checked,
         left_out: left_out.as_deref(),
         broken_at: verdict.step(recording).map_or(-1, row),
         lecture: teaching.is_lecture,

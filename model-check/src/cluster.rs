@@ -62,6 +62,8 @@ pub struct Cluster<N: Node, W> {
     pub(crate) branches: AtomicBool,
     /// Some step has asked for a choice.
     pub(crate) has_met_choice: AtomicBool,
+    /// The search has come to a state for which it called [`Watch::settled`].
+    has_settled: Arc<AtomicBool>,
     /// What is checked, by name.
     pub(crate) properties: Properties,
     /// The events that came about in any state so far, as bits.
@@ -114,6 +116,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             starts: Vec::new(),
             branches: AtomicBool::new(true),
             has_met_choice: AtomicBool::new(false),
+            has_settled: Arc::default(),
             properties,
             seen: AtomicU64::new(0),
             no_disk,
@@ -437,6 +440,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// When nothing is under way.
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
+    /// Returns a flag that a search sets when it calls [`Watch::settled`]. The flag outlives the cluster, which a search consumes.
+    #[doc(hidden)]
+    pub fn has_settled(&self) -> Arc<AtomicBool> {
+        self.has_settled.clone()
+    }
+
     /// Lets the watch check that every message was received. It can do so if nothing is on its way, the network has
     /// lost nothing, and all nodes are up. [`Watch::quiet`] also sees such a state after losses.
     fn settled(&self, state: &mut State<N, W>) {
@@ -446,6 +455,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let correct =
                 (1..).map(NodeId).zip(&state.servers).filter(|(id, _)| !self.scope.liars.is_liar(*id));
             let mut nodes = correct.filter_map(|(_, server)| server.node());
+            if !has_lost {
+                self.has_settled.store(true, Ordering::Relaxed);
+            }
             let mut verdict = if has_lost { Ok(()) } else { state.watch.settled(&mut nodes.clone()) };
             if W::JUDGES_QUIET_STATES && verdict.is_ok() {
                 verdict =

@@ -1,7 +1,7 @@
 //! What is checked: invariants with a memory, and events that should be reachable.
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
-use crate::{Call, server::Server};
+use crate::{Budget, Call, server::Server};
 
 /// An algorithm's invariants, with what they remember: a part of the state, so keep it small and canonical.
 ///
@@ -30,6 +30,12 @@ pub trait Watch<N: Node>: Value + Default {
     /// What does not hold then.
     fn settled(&self, _nodes: &mut dyn Iterator<Item = &N>) -> Result<(), Violation> {
         Ok(())
+    }
+
+    /// Says why a search with this budget has not checked one of the invariants in all of its states. `has_settled` is whether the
+    /// search came to a state for which it called [`settled`](Watch::settled).
+    fn not_checked(_property: &str, _budget: Budget, _has_settled: bool) -> Option<&'static str> {
+        None
     }
 
     /// Whether the checker calls [`quiet`](Watch::quiet).

@@ -128,6 +128,8 @@ pub use call::{Calls, ClientCall, Lent};
 mod step;
 pub use step::{Loss, Nodes, Observer, PacketId, Place, Step, Violation, What};
 
+pub mod verdicts;
+
 mod renamed;
 pub use renamed::{Names, Renamed};
 

@@ -340,6 +340,16 @@ pub trait Observer<N: Node> {
         let _ = input;
         None
     }
+
+    /// Says why the steps so far were not all checked for this property, for example because a fault broke an assumption on which it
+    /// rests. Reports then give the property the verdict "not checked" with this reason, instead of "holds".
+    ///
+    /// Override this in every observer that can skip a check. The lab asks about each property of the algorithm, also about those
+    /// that other observers check; return `None` for them.
+    fn not_checked(&self, property: &str) -> Option<String> {
+        let _ = property;
+        None
+    }
 }
 
 /// Nobody watches.
@@ -357,6 +367,10 @@ impl<N: Node, O: Observer<N> + ?Sized> Observer<N> for &mut O {
     fn describe(&self, input: &Input<N>) -> Option<String> {
         (**self).describe(input)
     }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (**self).not_checked(property)
+    }
 }
 
 /// Watches, and can be looked at by others while the run goes on.
@@ -368,6 +382,10 @@ impl<N: Node, O: Observer<N> + ?Sized> Observer<N> for &RefCell<O> {
     fn describe(&self, input: &Input<N>) -> Option<String> {
         self.borrow().describe(input)
     }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        self.borrow().not_checked(property)
+    }
 }
 
 /// Watches if it is there.
@@ -378,6 +396,10 @@ impl<N: Node, O: Observer<N>> Observer<N> for Option<O> {
 
     fn describe(&self, input: &Input<N>) -> Option<String> {
         self.as_ref()?.describe(input)
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        self.as_ref()?.not_checked(property)
     }
 }
 
@@ -391,5 +413,9 @@ impl<N: Node, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 
     fn describe(&self, input: &Input<N>) -> Option<String> {
         self.0.describe(input).or_else(|| self.1.describe(input))
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        self.0.not_checked(property).or_else(|| self.1.not_checked(property))
     }
 }

@@ -16,6 +16,7 @@ use crate::phase::Phase;
 use crate::queue::{Queue, QueueKind};
 use crate::server::Server;
 use crate::stall::Stalls;
+use crate::step_limit::StepLimit;
 use crate::stream::{Plain, Stream};
 use crate::traffic::Traffic;
 
@@ -29,6 +30,7 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) now: Time,
     /// How many events in a row happened at this same time.
     standstill: u64,
+    step_limit: StepLimit,
     pub(crate) queue: Queue<Event>,
     pub(crate) stream: Stream,
     pub(crate) phase: Phase,
@@ -120,6 +122,7 @@ impl<C> State<C> {
         State {
             now: Time::ZERO,
             standstill: 0,
+            step_limit: StepLimit::new(&config, config.nodes),
             queue: Queue::new(QueueKind::default()),
             stream: Stream::new(config.seed),
             phase: Phase::Safety,
@@ -212,6 +215,9 @@ impl Engine<'_> {
         }
         if self.nemesis.waiting_rules > 0 {
             self.check_predicates();
+        }
+        if self.step_limit.is_exceeded(self.stream.number(), &self.counts, self.now) {
+            self.phase = Phase::Over;
         }
         !self.stream.has_failed() && !matches!(self.phase, Phase::Over)
     }

@@ -117,6 +117,7 @@ mod assertion;
 pub use assertion::{panic_place, panic_step};
 mod client;
 mod rate;
+mod step_limit;
 mod server;
 mod timers;
 

@@ -108,10 +108,11 @@ impl Config {
         self.load.get(RATE).map(String::as_str)
     }
 
-    /// Returns the words of [`load`](Config::load) that describe what clients ask: all but the rate of an open loop.
+    /// Returns the words of [`load`](Config::load) that describe what clients ask: all but the rate of an open loop and `max_steps`.
     pub fn workload(&self) -> BTreeMap<String, String> {
         let mut words = self.load.clone();
         words.remove(RATE);
+        words.remove(crate::step_limit::MAX_STEPS);
         words
     }
 

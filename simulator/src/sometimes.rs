@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Node, Nodes, Observer, Step, Violation, What};
+use synod_protocol::{Node, Nodes, Observer, Step, Violation, What, verdicts::Verdicts};
 
 use crate::{partition, phase};
 
@@ -60,25 +60,30 @@ impl<N: Node, S: Sometimes<N> + ?Sized> Sometimes<N> for Box<S> {
 /// How often each situation was reached, in one run or in many.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Tally(BTreeMap<String, u64>);
+pub struct Tally {
+    counts: BTreeMap<String, u64>,
+    /// The lab's verdicts on the run. They travel here because the other results of a seed are released types that cannot grow.
+    #[serde(skip)]
+    verdicts: Verdicts,
+}
 
 impl Tally {
     /// A tally in which none of these was reached.
     pub fn of(names: &[&str]) -> Tally {
-        Tally(names.iter().map(|name| ((*name).to_owned(), 0)).collect())
+        Tally { counts: names.iter().map(|name| ((*name).to_owned(), 0)).collect(), ..Tally::default() }
     }
 
     /// Counts one more time that this coverage goal was reached.
     pub fn reach(&mut self, name: &str) {
-        match self.0.get_mut(name) {
+        match self.counts.get_mut(name) {
             Some(count) => *count += 1,
-            None => *self += &Tally(BTreeMap::from([(name.to_owned(), 1)])),
+            None => drop(self.counts.insert(name.to_owned(), 1)),
         }
     }
 
     /// In the order of the names.
     pub fn iter(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.0.iter().map(|(name, count)| (name.as_str(), *count))
+        self.counts.iter().map(|(name, count)| (name.as_str(), *count))
     }
 
     /// Returns the goals that were reached, with their counts.
@@ -93,15 +98,20 @@ impl Tally {
 
     /// Returns whether the tally has no goals at all.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.counts.is_empty()
+    }
+
+    #[doc(hidden)]
+    pub fn verdicts_mut(&mut self) -> &mut Verdicts {
+        &mut self.verdicts
     }
 }
 
 /// Adds up the counts. A name that only one of the tallies has is kept.
 impl AddAssign<&Tally> for Tally {
     fn add_assign(&mut self, other: &Tally) {
-        for (name, count) in &other.0 {
-            *self.0.entry(name.clone()).or_default() += count;
+        for (name, count) in &other.counts {
+            *self.counts.entry(name.clone()).or_default() += count;
         }
     }
 }

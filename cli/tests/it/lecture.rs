@@ -155,3 +155,26 @@ fn in_the_lecture_on_abd_a_read_finishes_the_write_before_its_server_crashes() {
 fn in_the_lecture_on_dynamo_stand_ins_take_a_put_and_hand_it_off() {
     check("dynamo", &["n4 crashed", "n2 STANDS IN for n4", "n4 booted", "n2 has HANDED x OFF to n4"]);
 }
+
+#[test]
+fn the_printed_story_of_each_lecture_tells_its_algorithm() {
+    let here = folder("lecture-stories");
+    let story = |name: &str| -> Vec<String> {
+        let said = synod(&here, &format!("run {name} --lecture --files none --json"));
+        let said: serde_json::Value = serde_json::from_slice(&said.stdout).expect("it is JSON");
+        serde_json::from_value(said["story"].clone()).expect("it is a list of lines")
+    };
+    for (name, told) in [
+        ("spanner", ["commits c1.1", "back: its clock may be wrong by", "wait: "]),
+        ("saga", ["commits take", "refuses take", "compensates take"]),
+    ] {
+        let story = story(name).join("\n");
+        assert!(told.iter().all(|words| story.contains(words)), "{told:?} is not in\n{story}");
+    }
+    let of_faults = [" crashes", " is back", "healed", "cut ", "from or to", "clogged", "paused", "twin"];
+    for name in ALGORITHMS.iter().step_by(short_or_long(13, 1)).map(|entry| entry.name()) {
+        let story = story(name);
+        let own = story.iter().filter(|line| !of_faults.iter().any(|words| line.contains(words)));
+        assert!(own.count() >= 2 && story.len() <= 50, "{name}: {story:#?}");
+    }
+}

@@ -6,6 +6,9 @@ mod new;
 #[cfg(feature = "algorithms")]
 mod nonsense;
 mod sweep;
+mod verdicts;
+mod settings;
+mod recordings;
 mod measure;
 mod typed;
 mod said;

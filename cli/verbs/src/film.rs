@@ -50,14 +50,14 @@ pub(crate) fn of_run(
     (entry.record)(config, node, &header, wanted).map_err(Failure::internal)?;
     let film = camera.film().map_err(Failure::internal)?;
     let film = film.with_origin(origin(&entry.subject, config, node));
-    Ok(judged(film.held_to((entry.subject.properties)(node)), run))
+    Ok(judged(film, run))
 }
 
 /// A replay file from which `synod play` can make a run again.
 fn origin(subject: &Subject, config: &Config, node: &Json) -> String {
     let (seed, nodes, node) = (Some(config.seed), config.nodes, node.clone());
     let course = Course::Timed(Box::new(config.clone()));
-    Counterexample { seed, nodes, node, violation: nothing("a simulated run"), course }.text(subject)
+    Counterexample { seed, nodes, node, violation: nothing("a simulated run"), course }.recording(subject)
 }
 
 /// Reads a recorded run. If this program knows the algorithm, the film also shows what only that can tell, such as the roles of the
@@ -84,12 +84,11 @@ fn with_verdict(film: Film) -> Film {
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
         let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
         let origin = origin(&entry.subject, &config, &header.node_config);
-        Some(((entry.subject.properties)(&header.node_config), origin, run))
+        Some((origin, run))
     });
-    let is_the_same =
-        |(_, _, run): &(_, _, Run)| film.last_step().map(|step| step + 1) == Some(run.counts.steps);
+    let is_the_same = |(_, run): &(_, Run)| film.last_step().map(|step| step + 1) == Some(run.counts.steps);
     match run.filter(is_the_same) {
-        Some((properties, origin, run)) => judged(film.held_to(properties).with_origin(origin), &run),
+        Some((origin, run)) => judged(film.with_origin(origin), &run),
         None => film,
     }
 }
@@ -126,8 +125,8 @@ pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
 }
 
 /// Adds what only the whole run tells: its counts for each second, and its verdict.
-fn judged(mut film: Film, run: &Run) -> Film {
-    let series = run.story.series();
+fn judged(film: Film, run: &Run) -> Film {
+    let (mut film, series) = (film.with_verdicts(run.verdicts()), run.story.series());
     if series.has_chart() {
         film = film.with_chart(series.svg("counts for each second"), series.is_of_load());
     }

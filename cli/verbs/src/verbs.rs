@@ -28,6 +28,7 @@ pub(crate) mod man;
 pub(crate) mod mapreduce;
 pub(crate) mod measure;
 pub(crate) mod new;
+mod origin;
 pub(crate) mod play;
 pub(crate) mod replay;
 pub(crate) mod run;

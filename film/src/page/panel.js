@@ -158,7 +158,7 @@ export function showDetails(target, film, chosen, choose) {
   target.replaceChildren(...(chosen.packet >= 0 ? aboutPacket(film, chosen.packet, choose) : aboutStep(film, chosen.step, choose)));
 }
 
-// A light for each property that the run is held to. It is out from the step on that broke it, and says so in words.
+// Each property has a light, which is out from the step that violated it. Properties that were not checked follow, with the reason.
 export function showLights(target, film, chosen) {
   const { violation, broken_at: brokenAt, held } = film;
   const names = violation && !held.includes(violation.property) ? [...held, violation.property] : held;
@@ -169,7 +169,7 @@ export function showLights(target, film, chosen) {
     const light = make('li', isOut ? '✗ ' : '✓ ', link(film, brokenAt, isOut ? `${name}: out since step ${number}` : `${name}, until step ${number}`));
     light.className = isOut ? 'bad' : '';
     return light;
-  }));
+  }), ...film.not_checked.map(([skipped, reason]) => make('li', `? ${skipped}: not checked: ${reason}`)));
 }
 
 // The lines around the chosen step. The rest comes when one goes there.

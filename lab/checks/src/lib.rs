@@ -11,4 +11,4 @@ pub use runs::{complaint, complaints, config, down, node, run, size};
 pub use scopes::scopes_are_as_pinned;
 pub use slow_disks::leads_on_slow_disks;
 pub use spans::{has_rows, spans};
-pub use sweeps::{seeds, sweep_holds, swept, without_reports};
+pub use sweeps::{covered, seeds, sweep_holds, swept, without_reports};

@@ -5,7 +5,7 @@ use std::{env, sync::atomic::AtomicBool};
 use synod_lab_core::{
     Fault, Simulated, Subject,
     draw::Overrides,
-    sweep::{Options, plan::Seeds, sweep, tally::Tally},
+    sweep::{Options, coverage::Coverage, plan::Seeds, sweep_with_coverage, tally::Tally},
 };
 use synod_simulator::Tally as Situations;
 use synod_tests_child::short_or_long;
@@ -32,6 +32,11 @@ pub const fn without_reports<A: Simulated>() -> Subject {
 
 /// Sweeps the first seeds under these faults and knobs, and goes on after a violation.
 pub fn swept<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -> Tally {
+    covered::<A>(seeds, faults, set).0
+}
+
+/// Sweeps as [`swept`] does, and also returns in how many seeds each property was checked.
+pub fn covered<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -> (Tally, Coverage) {
     let subject = const { without_reports::<A>() };
     let set = set.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let options = Options {
@@ -40,17 +45,18 @@ pub fn swept<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -
         keep_going: true,
         ..Options::new(&subject, Seeds { from: 0, to: seeds })
     };
-    let swept = sweep(&subject, &options, &AtomicBool::new(false), &mut ());
+    let (swept, coverage) = sweep_with_coverage(&subject, &options, &AtomicBool::new(false), &mut ());
     assert!(swept.refused.is_none(), "{}: {:?}", A::NAME, swept.refused);
-    swept.tally
+    (swept.tally, coverage)
 }
 
 /// Checks that a short sweep finds no violation. The long form has enough seeds to check that they reach each situation of
-/// [`Simulated::sometimes`].
+/// [`Simulated::sometimes`], and that each property is checked in some seed.
 pub fn sweep_holds<A: Simulated>() {
     let (name, faults) = (A::NAME, A::FAULTS);
     let is_long = seeds().is_some() || short_or_long(false, true);
-    let mut tallies = vec![swept::<A>(seeds().unwrap_or(if is_long { 60 } else { 10 }), faults, &[])];
+    let (tally, coverage) = covered::<A>(seeds().unwrap_or(if is_long { 60 } else { 10 }), faults, &[]);
+    let mut tallies = vec![tally];
     if faults.contains(&Fault::Wipe) {
         // So few seeds hardly ever draw a cluster that can do without a disk, and then lose one.
         tallies.push(swept::<A>(if is_long { 20 } else { 3 }, &[Fault::Wipe], &[("nodes", "7")]));
@@ -70,5 +76,8 @@ pub fn sweep_holds<A: Simulated>() {
     );
     if is_long {
         assert_eq!(sometimes.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {sometimes:?}");
+        for checked in coverage.iter() {
+            assert!(checked.seeds() > 0, "{name}: no seed checks {}: {}", checked.property, checked.reason());
+        }
     }
 }

@@ -55,6 +55,8 @@ struct Seen {
     /// For each node, the messages that have not left it: step, effect, and the latest step of the addressee that it had seen then.
     leaving: Vec<VecDeque<((u64, u32), u64)>>,
     on_their_way: Packets,
+    has_checked: bool,
+    has_liars: bool,
 }
 
 /// What a message tells its receiver, beside its content.
@@ -165,6 +167,7 @@ impl Seen {
 
     fn confirms(&mut self, by: &Quorum, id: NodeId, caller: Caller, asked_in: u64) -> Result<(), Violation> {
         let Caller { client, number, .. } = caller;
+        self.has_checked = true;
         let told = at(&mut self.told, id);
         let mut confirms = |member| member == id || at(told, member).has_seen > asked_in;
         if by.reached(&mut confirms) {
@@ -190,6 +193,7 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         // A liar confirms nothing, and its steps are hidden.
         if nodes.has_liars() {
+            self.seen.has_liars = true;
             return Ok(());
         }
         if let What::Called { caller, request, .. } = &step.what {
@@ -234,6 +238,15 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
             _ => {}
         }
         Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        let reason = match self.seen {
+            Seen { has_liars: true, .. } => "some nodes lie",
+            Seen { has_checked: false, .. } => "no read that needs a confirmation was answered",
+            _ => return None,
+        };
+        (property == CONFIRMED_READS).then(|| reason.to_owned())
     }
 }
 

@@ -14,6 +14,7 @@ pub mod actions;
 pub mod file;
 pub mod limit;
 mod lies;
+pub mod recording;
 pub mod replay;
 mod rust_test;
 pub mod search;

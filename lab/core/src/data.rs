@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use serde_json::Value as Json;
-use synod_protocol::{NodeId, Violation};
+use synod_protocol::{NodeId, Violation, verdicts::Verdicts};
 use synod_simulator::Config;
 
 use crate::diagram::Rows;
@@ -106,6 +106,13 @@ pub struct Replayed {
     pub skipped: Option<(usize, String)>,
     /// The state of the node that [`Until::state`] names, as text.
     pub state: Option<String>,
+}
+
+impl Replayed {
+    /// Returns the verdict on each property, over the steps that were played.
+    pub fn verdicts(&self) -> &Verdicts {
+        &self.rows.verdicts
+    }
 }
 
 /// What one sees after some actions.

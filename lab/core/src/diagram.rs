@@ -13,6 +13,7 @@ use std::marker::PhantomData;
 use anstyle::Style;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Input, Message, NodeId, Nodes, Observer, Place, Step, Violation, What,
+    verdicts::Verdicts,
 };
 
 use crate::{
@@ -53,6 +54,8 @@ pub struct Rows {
     /// Some client has got an answer.
     is_answered: bool,
     rows: Vec<Row>,
+    /// The verdicts on the replay that was drawn. They are kept here because `Replayed` cannot gain a field.
+    pub(crate) verdicts: Verdicts,
 }
 
 #[derive(Clone, Debug)]
@@ -89,6 +92,7 @@ impl<A: Simulated> Diagram<A> {
             handed: Vec::new(),
             is_answered: false,
             rows: Vec::new(),
+            verdicts: Verdicts::default(),
         };
         Diagram { rows, algorithm: PhantomData }
     }

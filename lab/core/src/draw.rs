@@ -63,15 +63,58 @@ const LOAD: u64 = 1_005;
 /// knobs are turned after everything is drawn.
 pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
     let mut config = turned(subject, seed, faults, overrides);
-    // A cluster with fewer nodes than the algorithm needs can spare none. Elsewhere, the user gets an error for such a cluster.
-    if config.nodes >= subject.least_nodes {
+    // Nothing can be derived from an invalid size. `try_draw` reports it.
+    let has_valid_size = check_size(subject, &config).is_ok();
+    if has_valid_size {
         config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     }
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
-    if config.nodes >= subject.least_nodes {
+    if has_valid_size {
         subject.liars.plan(&mut config, faults == subject.faults);
     }
     config
+}
+
+/// Draws the run of a seed as [`draw`] does, validates it, and also returns the settings of its nodes.
+///
+/// # Errors
+/// The overrides are invalid, or do not fit what the seed draws.
+pub fn try_draw(
+    subject: &Subject,
+    seed: u64,
+    faults: &[Fault],
+    overrides: &Overrides,
+) -> Result<(Config, Json), String> {
+    let config = draw(subject, seed, faults, overrides);
+    check_size(subject, &config)?;
+    (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
+    let node = node_knobs::turned_from(subject, (subject.drawn_node)(&config), config.nodes, &overrides.set)?;
+    Ok((config, node))
+}
+
+/// Validates the settings from which others are derived. An algorithm allocates for each node, so this comes before it is asked anything.
+pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), String> {
+    let (name, least, nodes) = (subject.name, subject.least_nodes, config.nodes);
+    if nodes < least {
+        return Err(format!("nodes={nodes}: {name} needs {least} nodes at least"));
+    }
+    let Config { clients, safety, liveness, client, .. } = config.clone();
+    Config { nodes, clients, safety, liveness, client, ..Config::new(0) }
+        .check()
+        .map_err(|error| error.to_string())
+}
+
+/// Returns twice the time for which clients may think before they have made the calls of the liveness phase.
+pub(crate) fn time_for_liveness(config: &Config) -> Duration {
+    const A_YEAR: f64 = 365.0 * 86_400.0;
+    let calls_each = config.liveness.operations as f64 / f64::from(config.clients.max(1));
+    // Whole seconds keep the rounding of a derived pace from changing the limit.
+    Duration::from_secs((2.0 * calls_each * config.client.think.end.as_secs_f64()).min(A_YEAR) as u64)
+}
+
+/// Lengthens the liveness phase if it would end while the clients think.
+pub(crate) fn make_time_for_liveness(config: &mut Config) {
+    config.liveness.within = config.liveness.within.max(time_for_liveness(config));
 }
 
 /// Draws the knobs of the simulator, without the algorithm's tolerance: the user may have asked for fewer nodes than it needs.
@@ -134,6 +177,13 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
     for (name, value) in overrides.set.iter().filter(|turned| !node_knobs::is_of_nodes(turned)) {
         // Names and values were read, and so they are known.
         let _ = config.set_knob(name, value);
+    }
+    let of_scenario = overrides.scenario.iter().flat_map(|(_, scenario)| &scenario.knobs);
+    let given: Vec<&str> = of_scenario.chain(&overrides.set).map(|(name, _)| name.as_str()).collect();
+    let changes_pace =
+        ["clients", "client.think", "liveness.operations"].iter().any(|name| given.contains(name));
+    if changes_pace && !given.contains(&"liveness.within") {
+        make_time_for_liveness(&mut config);
     }
     config
 }

@@ -1,13 +1,17 @@
 //! Every behaviour of a small cluster within a budget of faults, and the counterexample that is found.
 #[cfg(feature = "stateright")]
 use std::net::SocketAddr;
+use std::sync::atomic::Ordering;
 
 use synod_model_check::{
     Budget, BudgetError, Call, CameAbout, CheckError, Checked, Cluster, Counts, Opening, Progress, Promise,
     Scope, Symmetry, Watch, Way,
 };
 pub use synod_model_check::{Engine, Limits};
-use synod_protocol::{Algorithm, ConfigOf, Node, Time, Violation};
+use synod_protocol::{
+    Algorithm, ConfigOf, Node, Time, Violation,
+    verdicts::{Verdict, Verdicts},
+};
 use thiserror::Error;
 
 use crate::{
@@ -24,6 +28,7 @@ pub(crate) mod to_actions;
 mod lies;
 mod small;
 pub(crate) use small::small;
+mod verdicts;
 
 /// An algorithm that brings scopes for the model checker, and invariants with a memory.
 pub trait Explored: Simulated {
@@ -129,7 +134,7 @@ pub struct Exploration {
     pub about: &'static str,
     /// The size of the cluster.
     pub nodes: u32,
-    /// How the scope is bounded, in a line.
+    /// How the scope is bounded, in a line. The line also names the properties that could not be checked.
     pub bounds: String,
     /// The limit on each kind of fault or input, by name.
     pub budget: Vec<(&'static str, u8)>,
@@ -252,7 +257,10 @@ pub fn explore<A: Explored>(
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<Exploration, OptionError> {
     let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
-    explore_scope::<A, A::Memory>(scope, A::SYMMETRY, Cluster::check_showing, options, goes_on)
+    let search: Search<A::Node, A::Memory> = |cluster, event, engine, threads, limits, progress, _| {
+        cluster.check_showing(event, engine, threads, limits, progress)
+    };
+    explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, goes_on)
 }
 
 /// Explores a scope as [`explore`] does, and returns only the model checker's own result. It compiles much sooner, because it does not
@@ -311,8 +319,10 @@ pub fn as_a_word(name: &str) -> String {
 /// What a search comes to, with the way to the event that was asked for.
 type Searched<N> = Result<(Checked<N>, Option<Way<N>>), CheckError>;
 
-/// How a cluster is searched: with its watch alone, or also with the invariants of runs.
-type Search<N, M> = fn(Cluster<N, M>, &str, Engine, usize, &Limits, &Progress<'_>) -> Searched<N>;
+/// How a cluster is searched: with its watch alone, or also with the invariants of runs. The verdicts get those of these
+/// invariants that some path did not check.
+type Search<N, M> =
+    fn(Cluster<N, M>, &str, Engine, usize, &Limits, &Progress<'_>, &mut Verdicts) -> Searched<N>;
 
 fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
@@ -327,8 +337,10 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         Some(asked) => event::<A, M>(&cluster, scope.name, asked)?,
         None => "",
     };
+    let (has_settled, mut skipped) = (cluster.has_settled(), Verdicts::default());
+    let Options { engine, threads, limits, .. } = options;
     let (checked, way): (Checked<A::Node>, _) =
-        search(cluster, event, options.engine, options.threads, &options.limits, &|counts| goes_on(counts))?;
+        search(cluster, event, *engine, *threads, limits, &|counts| goes_on(counts), &mut skipped)?;
     let shown = way.map(|actions| to_actions::shown::<A>(&scope, &actions, event));
     let found = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
@@ -351,7 +363,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         count(scope.scripts.len() as u64, "client"),
         count(calls as u64, "call")
     );
-    Ok(Exploration {
+    let mut explored = Exploration {
         scope: scope.name,
         about: scope.about,
         nodes: scope.nodes,
@@ -363,7 +375,25 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         sometimes: checked.sometimes,
         found,
         shown,
-    })
+    };
+    let promise = A::promise();
+    explored.always.retain(|name| !promise.is_nothing() || *name != promise.property());
+    let is_answered = explored.sometimes.iter().any(|about| about.name == "a call returned" && about.did);
+    for name in &explored.always {
+        let reason = M::not_checked(name, scope.budget, has_settled.load(Ordering::Relaxed));
+        let unanswered = (*name == promise.property() && !is_answered).then_some("no call is ever answered");
+        if let Some(reason) = reason.or(unanswered) {
+            skipped.set(name, Verdict::NotChecked(reason.to_owned()));
+        }
+    }
+    // Only a search that has seen every state knows that a check never applies.
+    for (name, verdict) in skipped.iter() {
+        match verdict {
+            Verdict::NotChecked(reason) if checked.is_exhausted => explored.exempt(name, reason),
+            _ => {}
+        }
+    }
+    Ok(explored)
 }
 
 /// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be listened at.

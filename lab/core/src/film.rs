@@ -4,14 +4,14 @@ use std::{fmt, mem};
 use serde_json::Value as Json;
 pub use synod_film::{Cell, InSnapshot, Look, MOST_CELLS, Rank, Role, Row, Status};
 use synod_film::{Film, Interpretation, Interpreter, Moment, shows_role};
-use synod_protocol::{Effect, Node, NodeId, Note, Place, Step, What};
+use synod_protocol::{Effect, Node, NodeId, Note, Place, Step, What, verdicts::Verdicts};
 use synod_simulator::{Config, from_json};
 use synod_telemetry::trace_file::Header;
 
 pub use crate::presentation::{Captions, Described, Holds, Roles};
 use crate::{
     conform::{Conforms, Done},
-    counterexample::Counterexample,
+    counterexample::{Counterexample, replay::Until},
     liars,
     simulated::Simulated,
     stage::GoOn,
@@ -236,12 +236,20 @@ impl Counterexample {
         film.and_then(|film| film.svg(Some((0, u64::MAX))).ok()).unwrap_or_default()
     }
 
+    /// Returns the verdicts for the lights of a film or of the debugger.
+    #[doc(hidden)]
+    pub fn lights(&self, subject: &Subject) -> Verdicts {
+        (subject.replay)(self, Until::default())
+            .map(|replayed| replayed.verdicts().clone())
+            .unwrap_or_default()
+    }
+
     /// The trace was written a moment ago, so it can be read.
     fn filmed(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
         let (scene, _) = (subject.stage)(self, &GoOn::default(), &mut trace);
         let film = Film::interpreted(trace.as_slice(), subject.interpreter).ok()?;
-        let film = film.held_to((subject.properties)(&self.node)).with_origin(self.text(subject));
+        let film = film.with_verdicts(&self.lights(subject)).with_origin(self.recording(subject));
         // A run that was played by hand may violate nothing. One that depends on its times is not judged again, and keeps the violation
         // that it was found with.
         let violation = if self.needs_timing() { Some(self.violation.clone()) } else { scene.violation };

@@ -62,6 +62,7 @@ pub mod conform;
 
 // These modules show runs to people.
 pub mod run;
+pub mod settings;
 pub mod record;
 mod walk;
 pub mod stage;
@@ -102,4 +103,5 @@ pub use synod_simulator::{
 #[doc(inline)]
 pub use testing::model;
 pub use testing::{explore, measure, sweep};
+pub use verdict::Exemption;
 pub use walk::walk;

@@ -3,21 +3,22 @@ use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
 use serde_json::{Map, Value};
-use synod_protocol::{Time, Violation};
+use synod_protocol::{Observer as _, Time, Violation, verdicts::Verdicts};
 use synod_simulator::{
     Config, ConfigError, Counting, Counts, Fault, Liveness, LivenessGoal, Override, Tally,
 };
 use thiserror::Error;
 
 use crate::{
+    draw::check_size,
     monitor::Clients,
     node_knobs,
     promise::{CHECKER_STEPS, History, Judged, anomalies},
     series::Counter,
     simulated::{Simulated, simulation, watch},
     subject::{Subject, typed},
-    summary::{Story, Storyteller},
-    verdict::with_waiting,
+    summary::{Story, Storyteller, WithFirsts},
+    verdict::{End, Properties, with_waiting},
 };
 
 /// Everything that is to be said of a run.
@@ -53,6 +54,13 @@ pub struct Run {
     pub trace_hash: u64,
     /// The virtual time at which the run ended.
     pub end: Time,
+}
+
+impl Run {
+    /// Returns the verdict on each property: the invariants, the promise to clients, liveness, and convergence.
+    pub fn verdicts(&self) -> &Verdicts {
+        &self.story.verdicts
+    }
 }
 
 /// The times that answered calls took.
@@ -104,7 +112,7 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
     for (name, value) in set.iter().filter(|turned| !node_knobs::is_of_nodes(turned)) {
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
-    has_enough_nodes(subject, config)?;
+    check_size(subject, config)?;
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
     config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
@@ -113,14 +121,16 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
     Ok(node)
 }
 
-/// Refuses a cluster that is too small for the algorithm, which settings and scenarios can ask for.
+/// Refuses a cluster that is too small for the algorithm, or larger than any run may be. Settings and scenarios can ask for both.
 ///
 /// # Errors
-/// The cluster is too small.
+/// The number of nodes or clients, or a time, is out of range.
 pub fn has_enough_nodes(subject: &Subject, config: &Config) -> Result<(), String> {
-    let (name, least, asked) = (subject.name, subject.least_nodes, config.nodes);
-    if asked >= least { Ok(()) } else { Err(format!("nodes={asked}: {name} needs {least} nodes at least")) }
+    check_size(subject, config)
 }
+
+/// A [`run`] reports its progress each time that the simulator has handled this many events.
+pub const EVENTS_PER_PROGRESS: u64 = 1 << 16;
 
 /// Runs a configuration, and judges clients as they go. `progress` is told the virtual time now and then. With `everything`, the
 /// story has its details.
@@ -135,26 +145,30 @@ pub fn run<A: Simulated>(
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
     let observers = RefCell::new((
-        (Storyteller::new(A::summary(), everything), Counting::new(A::sometimes())),
+        (WithFirsts(Storyteller::new(A::summary(), everything), A::describe), Counting::new(A::sometimes())),
         (Counter::new(config, A::count, A::takes_effect), (watch::<A>(), Clients::of(A::promise(), config))),
     ));
-    let mut simulation = simulation::<A>(config, typed::<A>(node), &observers)?;
+    let node = typed::<A>(node);
+    let properties = Properties::of::<A>(&node);
+    let mut simulation = simulation::<A>(config, node, &observers)?;
     let mut events = 0u64;
     while simulation.step() {
         events += 1;
-        if events.is_multiple_of(1 << 16) {
+        if events.is_multiple_of(EVENTS_PER_PROGRESS) {
             progress(simulation.now());
         }
     }
     let outcome = simulation.outcome();
-    let ((storyteller, mut counting), (counter, _)) = observers.into_inner();
-    let (story, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
+    let ((WithFirsts(storyteller, _), mut counting), (counter, (watch, _))) = observers.into_inner();
+    let (mut story, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
     let answered = outcome.calls.iter().filter_map(|call| Some(call.returned.as_ref()?.0.0 - call.called.0));
     let waits = Waits::of(answered.collect());
     let promise = A::promise();
     let history = promise.plain_history(&outcome.calls).map_err(RunError::History)?;
     let (judged, anomalies) = anomalies::judge(&history, promise.property(), promise.1, CHECKER_STEPS);
     anomalies.tally(&mut counting.tally);
+    story.verdicts =
+        properties.verdicts(&End::of(config, &outcome), Some(&judged), &|name| watch.not_checked(name));
     Ok(Run {
         story,
         summary: algorithm.summary(),

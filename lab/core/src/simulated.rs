@@ -23,7 +23,7 @@ use crate::{
 
 mod invariants;
 pub use invariants::Invariants;
-pub(crate) use invariants::{invariants, properties, watch};
+pub(crate) use invariants::{invariant_names, invariants, properties, watch};
 mod byzantine;
 pub use byzantine::Byzantine;
 pub(crate) use byzantine::Correct;
@@ -103,7 +103,9 @@ pub trait Simulated: Algorithm {
         Box::new(())
     }
 
-    /// The names of these invariants, as their violations have them: the film of a run has a light for each.
+    /// The names of these invariants, as their violations have them. Reports and films give each a verdict of its own. An observer
+    /// that skips a check says so in [`not_checked`](synod_protocol::Observer::not_checked). Without names, all invariants share
+    /// one verdict, under the name `Invariants`.
     fn properties(config: &ConfigOf<Self>) -> &'static [&'static str] {
         let _ = config;
         &[]

@@ -47,7 +47,6 @@ pub(crate) fn scene<A: Simulated>(
     let header = Header::new(A::NAME, played.seed.unwrap_or(0), played.nodes, config)
         .with_node_config(crate::liars::settings(&played.node).clone())
         .with_liars(&played.liars());
-    // Callers have the trace written to memory, so errors are ignored here.
     let tape = Tape(Writer::new(trace, &header).ok());
     let observers = RefCell::new((tape, watch::<A>()));
     if let Course::Timed(config) = &played.course {
@@ -72,10 +71,9 @@ struct Tape<'a>(Option<Writer<&'a mut dyn Write>>);
 
 impl<N: Node> Observer<N> for Tape<'_> {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
-        if let Some(writer) = &mut self.0 {
-            let _ = writer.step(step);
-        }
-        Ok(())
+        // A sink that has seen enough refuses the next step, and an observer can end a run only by a violation.
+        let written = self.0.as_mut().map_or(Ok(()), |writer| writer.step(step));
+        written.map_err(|_| Violation::new("Recording", "no further step is needed"))
     }
 }
 

@@ -7,7 +7,7 @@ use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
 use synod_film::FindInterpreter;
-use synod_protocol::{ConfigOf, Observer, Violation};
+use synod_protocol::{ConfigOf, Observer, Violation, verdicts::Verdicts};
 use synod_simulator::{
     Config, ConfigError, Counting, Draws, DynObserver, Fault, KnobError, Site, Tally, Tolerance, from_json,
     keyed,
@@ -18,7 +18,7 @@ use crate::{
     liars,
     load::Words,
     simulated::{self, Simulated, described, facing, simulation, to_json, watch},
-    verdict::Ended,
+    verdict::{Ended, Properties},
 };
 
 mod sample;
@@ -120,10 +120,12 @@ pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
     config: &Config,
     node: ConfigOf<A>,
     observer: O,
-) -> Result<(Ended, O), ConfigError> {
-    let observers = RefCell::new((observer, watch::<A>()));
+) -> Result<(Ended, Verdicts, O), ConfigError> {
+    let (properties, observers) = (Properties::of::<A>(&node), RefCell::new((observer, watch::<A>())));
     let outcome = simulation::<A>(config, node, &observers)?.run();
-    Ok((Ended::of::<A>(&outcome), observers.into_inner().0))
+    let (observer, watch) = observers.into_inner();
+    let (ended, verdicts) = Ended::of::<A>(config, &properties, &outcome, &|name| watch.not_checked(name));
+    Ok((ended, verdicts, observer))
 }
 
 /// Runs a seed of a sweep. What clients saw is judged at the end: if they were watched all the time, a sweep would get through a
@@ -134,7 +136,8 @@ pub(crate) fn seed<A: Simulated>(
     node: Option<&Json>,
 ) -> Result<(Ended, Tally), ConfigError> {
     let node = node.map_or_else(|| drawn::<A>(config), typed::<A>);
-    let (ended, counting) = run::<A, _>(config, node, Counting::new(A::sometimes()))?;
+    let (ended, verdicts, mut counting) = run::<A, _>(config, node, Counting::new(A::sometimes()))?;
+    *counting.tally.verdicts_mut() = verdicts;
     Ok((ended, counting.tally))
 }
 

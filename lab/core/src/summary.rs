@@ -1,4 +1,5 @@
 //! The story of a run, as a person would tell it.
+mod firsts;
 mod leaders;
 mod waits;
 
@@ -7,6 +8,7 @@ use std::{borrow::Cow, collections::VecDeque};
 use serde_json::{Map, Value};
 use synod_protocol::{
     Effect, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation, What, note::Importance,
+    verdicts::Verdicts,
 };
 
 use crate::series::Series;
@@ -39,6 +41,7 @@ pub trait Summary<N: Node> {
 
 #[doc(hidden)]
 pub use Summary as Chronicle;
+pub(crate) use firsts::WithFirsts;
 pub use leaders::{Elected, Leaders};
 pub use waits::Waits;
 
@@ -173,13 +176,18 @@ impl<N: Node> Observer<N> for Storyteller<N> {
             }
             _ => None,
         };
+        if line.as_ref().is_some_and(|line| !line.is_detail) {
+            self.lines.firsts.begin_again();
+        }
         let beside = self.algorithm.watch(step, nodes);
+        self.lines.firsts.major += beside.iter().filter(|line| !line.is_detail).count();
         line.into_iter().chain(beside).for_each(|line| self.lines.tell(step.number, step.at, line));
         if let Place::Node(node) = step.place {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect
                     && let Some(line) = self.algorithm.tell(step.at, node, event)
                 {
+                    self.lines.firsts.major += usize::from(!line.is_detail);
                     self.lines.tell(step.number, step.at, line);
                 }
             }
@@ -201,6 +209,9 @@ pub struct Story {
     /// How many lines are no details, with those that were not kept.
     plain: usize,
     series: Series,
+    firsts: firsts::Firsts,
+    /// The verdicts on the run. They are kept here because [`Run`](crate::run::Run) cannot gain a field.
+    pub(crate) verdicts: Verdicts,
 }
 
 /// The longest story that is printed as a whole, in lines. Of a longer one, only the beginning and the end are printed.

@@ -8,7 +8,7 @@ use std::{
 };
 
 use serde_json::{Map, Value};
-use synod_simulator::{ConfigError, Fault, Tally as Sometimes, panic_place};
+use synod_simulator::{Config, ConfigError, Fault, Tally as Sometimes, panic_place};
 use tracing::dispatcher::with_default;
 
 use crate::{
@@ -20,11 +20,13 @@ use crate::{
     subject::Subject,
 };
 
+pub mod coverage;
 pub mod hunt;
 pub mod plan;
 mod repeated;
 pub mod tally;
 
+use coverage::Coverage;
 use hunt::hunt;
 use plan::{Seeds, Shard};
 use tally::{Run, Tally, Violated};
@@ -81,6 +83,17 @@ pub fn sweep(
     interrupted: &AtomicBool,
     progress: &mut dyn Progress,
 ) -> Swept {
+    sweep_with_coverage(subject, options, interrupted, progress).0
+}
+
+/// Sweeps as [`sweep`] does, and also returns in how many seeds each property was checked.
+pub fn sweep_with_coverage(
+    subject: &Subject,
+    options: &Options,
+    interrupted: &AtomicBool,
+    progress: &mut dyn Progress,
+) -> (Swept, Coverage) {
+    let mut coverage = Coverage::default();
     let faults = options.faults.iter().map(ToString::to_string).collect();
     let mut tally =
         Tally::new(subject.name, options.seeds, options.shard, faults, options.overrides.in_words());
@@ -95,7 +108,7 @@ pub fn sweep(
         interrupted,
         &|seed| with_default(&subscriber, || context::with(context.clone(), || one(subject, seed, options))),
         &mut |seed, run| {
-            let run = match run {
+            let mut run = match run {
                 Ok(run) => run,
                 Err(error) => {
                     refused = Some((seed, error));
@@ -108,12 +121,20 @@ pub fn sweep(
                 tally.violated.iter().all(|other| other.kind() != kind)
             });
             let ends = run.violation.is_some() && !options.keep_going;
+            coverage.add(seed, run.sometimes.verdicts_mut());
             tally.add(run);
             progress.done(tally.runs, tally.violated.last().filter(|_| is_new));
             if ends { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         },
     );
-    Swept { tally, refused }
+    if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
+        // A property of the default settings must show in the counts even if no seed draws settings that promise it.
+        let default = Config { nodes: (subject.least_nodes).max(5), ..Config::new(0) };
+        for property in (subject.properties)(&(subject.node)(&default)) {
+            coverage.entry(property);
+        }
+    }
+    (Swept { tally, refused }, coverage)
 }
 
 /// Runs one seed to its verdict.
@@ -139,6 +160,7 @@ fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigErr
     if violation.is_none() && options.has_moves(subject) {
         violation = logged(Some(seed), "untimed", || (subject.moves)(&config));
     }
+    violation.iter().for_each(|violation| sometimes.verdicts_mut().violate(violation));
     Ok(Run { seed, counts, sometimes, trace_hash, virtual_ns, is_undecided, violation })
 }
 
@@ -262,7 +284,7 @@ impl Report {
         lines.push(format!("  a test:  {}", path(".rs")));
         lines.push(format!("  knobs:   {}", path(".knobs.txt")));
         let files = vec![
-            (format!("{name}.replay.jsonl"), counterexample.text(subject)),
+            (format!("{name}.replay.jsonl"), counterexample.recording(subject)),
             (format!("{name}.rs"), counterexample.rust_test(subject, Some(&again))),
             (format!("{name}.html"), counterexample.film(subject)),
             (format!("{name}.knobs.txt"), knobs),

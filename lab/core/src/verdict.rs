@@ -1,7 +1,10 @@
 //! What a run is held to: its invariants, what clients were promised, and liveness after the heal.
-use synod_protocol::{ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority};
+use synod_protocol::{
+    ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority, verdicts::Verdicts,
+};
 use synod_simulator::{
-    CONVERGENCE, ClientCall, Counts, DynObserver, Fault, Liveness, Outcome, Repeat, STANDSTILL, Tolerance,
+    CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Liveness, Outcome, Repeat, STANDSTILL,
+    Tolerance,
     untimed::{self, Action, Expected, World, in_fair_weather},
 };
 
@@ -12,6 +15,10 @@ use crate::{
     promise::{Anomalies, Judged},
     simulated::{Invariants, Simulated, watch},
 };
+
+mod properties;
+pub use properties::Exemption;
+pub(crate) use properties::{Ask, End, Properties};
 
 /// The property that a cluster violates if it does not serve after the heal.
 pub const LIVENESS: &str = "Liveness";
@@ -35,7 +42,7 @@ const CHECKER_STEPS: u64 = 2_000_000;
 pub struct Ended {
     /// The first property that was violated.
     pub violation: Option<Violation>,
-    /// The history was too hard to judge, or too few nodes were left to judge liveness.
+    /// The history was too hard to check, too few nodes were left to check liveness, or the run reached its limit of steps.
     pub is_undecided: bool,
     /// The simulator's counters.
     pub counts: Counts,
@@ -50,10 +57,29 @@ pub struct Ended {
 }
 
 impl Ended {
-    pub(crate) fn of<A: Simulated>(outcome: &Outcome<A::Node>) -> Ended {
+    /// Checks what the observers of a run have not: the clients' history, and liveness.
+    pub(crate) fn of<A: Simulated>(
+        config: &Config,
+        properties: &Properties,
+        outcome: &Outcome<A::Node>,
+        ask: Ask<'_>,
+    ) -> (Ended, Verdicts) {
         let mut anomalies = Anomalies::default();
-        let (violation, is_undecided) = verdict::<A>(outcome, &mut anomalies);
-        Ended {
+        let history = outcome.violation.is_none().then(|| counting::<A>(&outcome.calls, &mut anomalies));
+        let end = End::of(config, outcome);
+        let mut verdicts = properties.verdicts(&end, history.as_ref().map(Clients::judged).as_ref(), ask);
+        let (violation, is_undecided) = match history {
+            None => (outcome.violation.clone(), false),
+            Some(Clients::Unexplained(violation)) => (Some(violation), false),
+            Some(history) => (
+                too_late(&outcome.liveness, &outcome.calls, outcome.end),
+                matches!(history, Clients::Undecided)
+                    || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
+                    || end.stopped.is_some(),
+            ),
+        };
+        violation.iter().for_each(|violation| verdicts.violate(violation));
+        let ended = Ended {
             violation,
             is_undecided,
             counts: outcome.counts,
@@ -61,22 +87,9 @@ impl Ended {
             trace_hash: outcome.trace_hash,
             end: outcome.end,
             anomalies,
-        }
+        };
+        (ended, verdicts)
     }
-}
-
-/// The first property that is violated, and whether something could not be judged.
-fn verdict<A: Simulated>(outcome: &Outcome<A::Node>, anomalies: &mut Anomalies) -> (Option<Violation>, bool) {
-    if let Some(violation) = &outcome.violation {
-        return (Some(violation.clone()), false);
-    }
-    let is_undecided = match counting::<A>(&outcome.calls, anomalies) {
-        Clients::Unexplained(violation) => return (Some(violation), false),
-        Clients::Undecided => true,
-        Clients::Explained => false,
-    };
-    let is_undecided = is_undecided || matches!(outcome.liveness, Liveness::TooFewLeft { .. });
-    (too_late(&outcome.liveness, &outcome.calls, outcome.end), is_undecided)
 }
 
 /// The property of time that is violated, if one is.
@@ -120,6 +133,16 @@ pub(crate) enum Clients {
     Explained,
     Undecided,
     Unexplained(Violation),
+}
+
+impl Clients {
+    pub(crate) fn judged(&self) -> Judged {
+        match self {
+            Clients::Explained => Judged::Kept(String::new()),
+            Clients::Undecided => Judged::Undecided("the history is too hard to check".to_owned()),
+            Clients::Unexplained(violation) => Judged::Broken(violation.story.clone()),
+        }
+    }
 }
 
 /// Judges whether clients got what they were promised.

@@ -76,11 +76,12 @@ pub(crate) struct LiveMembers {
     tick: Duration,
     /// The healed nodes, each with the time since the heal by its ticks. It is empty before the heal and after the check.
     healed: BTreeMap<NodeId, Duration>,
+    has_checked: bool,
 }
 
 impl LiveMembers {
     pub(crate) fn new(tick: Duration) -> LiveMembers {
-        LiveMembers { tick, healed: BTreeMap::new() }
+        LiveMembers { tick, healed: BTreeMap::new(), has_checked: false }
     }
 
     /// Keeps the run going until the check is due. The idle time covers the nodes that boot at the heal, and the flag covers the
@@ -117,6 +118,7 @@ impl Observer<Hosted> for LiveMembers {
                     let live: Vec<u64> =
                         std::mem::take(&mut self.healed).keys().map(|id| id.0.into()).collect();
                     self.mark_healed(nodes);
+                    self.has_checked = true;
                     if let Some(wrong) = sees_others(nodes, &live) {
                         let story = format!("{FINDS_MEMBERS_WITHIN:?} after the heal, {wrong}");
                         return Err(Violation::new(LIVE_MEMBERS, story));
@@ -126,6 +128,11 @@ impl Observer<Hosted> for LiveMembers {
             _ => {}
         }
         Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (property == LIVE_MEMBERS && !self.has_checked)
+            .then(|| format!("the run did not last until {FINDS_MEMBERS_WITHIN:?} after the heal"))
     }
 }
 

@@ -19,6 +19,7 @@ pub(crate) struct Edits {
     acknowledged: Acknowledged,
     /// This reports what a node found by itself.
     agreement: Agreement,
+    is_a_node_gone: bool,
 }
 
 impl Observer<Hosted> for Edits {
@@ -37,7 +38,14 @@ impl Observer<Hosted> for Edits {
                 lock(&node.acknowledged).clone_from(&self.acknowledged);
             }
         }
+        self.is_a_node_gone |= matches!(step.what, What::Ended { .. });
         self.agreement.observe(step, nodes)
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (property == synod_lab_core::simulator::CONVERGENCE && self.is_a_node_gone).then(|| {
+            "a node is gone for good, so the others were compared, but not searched for lost edits".into()
+        })
     }
 }
 

@@ -67,7 +67,7 @@ fn cannot_write(path: &Path, error: &io::Error) -> io::Error {
 
 pub(crate) fn write(
     test: &Test,
-    Judged { plan, run, findings, verdict, .. }: &Judged,
+    judged @ Judged { plan, run, findings, verdict, .. }: &Judged,
     folder: &Path,
 ) -> io::Result<()> {
     let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, _] = FILES;
@@ -117,7 +117,7 @@ pub(crate) fn write(
     let lines = writer.finish().map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&lines))?;
 
-    let mut film = Film::read(&lines[..]).map_err(io::Error::other)?;
+    let mut film = Film::read(&lines[..]).map_err(io::Error::other)?.with_verdicts(&judged.verdicts(test));
     if let Some(finding) = findings.violations.first() {
         film = film.violated_somewhere(Violation {
             property: finding.kind.clone().into(),

@@ -24,6 +24,7 @@ mod engine;
 // These modules judge it, and report.
 pub mod workloads;
 mod verdict;
+mod properties;
 mod shrink;
 mod investigate;
 mod files;

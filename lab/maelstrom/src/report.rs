@@ -37,6 +37,11 @@ impl Judged {
         for violation in &self.findings.violations {
             text += &self.finding("✗", violation);
         }
+        if self.verdict == Verdict::Invalid {
+            for (names, reason) in self.verdicts(test).not_checked() {
+                text += &format!("? not checked: {names}: {reason}\n");
+            }
+        }
         if let Some(broken) = &self.run.broken {
             text += &format!(
                 "{} {}\n",
@@ -51,6 +56,9 @@ impl Judged {
             }
         } else if self.verdict == Verdict::Unknown {
             text += &format!("? unknown: {}\n", self.findings.unknown.join("; "));
+            for (names, _) in self.verdicts(test).not_checked() {
+                text += &format!("  not checked: {names}\n");
+            }
         } else if self.verdict == Verdict::Valid {
             text += "✓ valid\n";
         }
@@ -98,6 +106,7 @@ impl Judged {
             "violations": findings(&self.findings.violations),
             "warnings": findings(&self.findings.doubts),
             "unknown": self.findings.unknown,
+            "properties": self.verdicts(test),
             "notes": self.findings.notes,
             "broken": broken.map(|it| json!({"text": sentence(it, test), "input": it.input, "stderr": self.stderr})),
             "operations": operations,
@@ -174,6 +183,10 @@ impl Report {
             if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
                 line("stable", &in_words(stable));
             }
+        }
+        let verdicts = first.verdicts(test);
+        if !verdicts.holding().is_empty() {
+            line("holds", &verdicts.holding().join(", "));
         }
         if let Some(folder) = &self.folder {
             line(

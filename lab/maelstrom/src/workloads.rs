@@ -25,6 +25,11 @@ pub trait Workload {
     /// Returns the name that `-w` takes.
     fn name(&self) -> &'static str;
 
+    /// Returns the names of the properties that [`check`](Workload::check) checks. Reports give each a verdict.
+    fn properties(&self) -> Vec<String> {
+        vec![self.name().to_owned()]
+    }
+
     /// Returns a request that each node gets after each `init`.
     fn setup(&self, test: &Test) -> Option<Value> {
         None

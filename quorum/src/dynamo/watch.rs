@@ -1,5 +1,5 @@
 //! Holds a whole run to the invariants.
-use alloc::{collections::BTreeMap, vec::Vec};
+use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use synod_protocol::{
     Answer, ClientId, Data, Effect, Input, NodeId, Nodes, Observer, Place, Step, Violation, What,
@@ -8,7 +8,7 @@ use synod_vector_clock::VersionVector;
 
 use super::{
     Body, Context, Dynamo, DynamoEvent, Record, Request, Response, Sibling, Versions,
-    invariants::{Ledger, check_write},
+    invariants::{Ledger, NO_WRITE_IS_LOST, READS_ARE_FRESH, WRITES_HAVE_W_COPIES, check_write},
 };
 use crate::{CallId, Key};
 
@@ -24,7 +24,7 @@ pub struct Watch<V> {
     postponed: BTreeMap<(NodeId, CallId), VersionVector>,
     write_quorum: usize,
     reads_are_fresh: bool,
-    has_lost_disk: bool,
+    disks_lost: usize,
     stale_gets: u64,
 }
 
@@ -38,7 +38,7 @@ impl<V> Default for Watch<V> {
             postponed: BTreeMap::new(),
             write_quorum: 0,
             reads_are_fresh: false,
-            has_lost_disk: false,
+            disks_lost: 0,
             stale_gets: 0,
         }
     }
@@ -55,7 +55,7 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
                 effects.iter().try_for_each(|it| self.did(id, it))
             }
             (What::Wiped | What::Ended { .. }, Place::Node(id)) => {
-                self.has_lost_disk = true;
+                self.disks_lost += 1;
                 self.ledger.lose_disk();
                 self.held.values_mut().for_each(|servers| drop(servers.remove(&id)));
                 self.check_all()
@@ -77,6 +77,17 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
             }
             _ => Ok(()),
         }
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        let reason = match property {
+            READS_ARE_FRESH if self.disks_lost > 0 => "a disk was lost, so a read quorum may miss a write",
+            NO_WRITE_IS_LOST | WRITES_HAVE_W_COPIES if self.disks_lost >= self.write_quorum.max(1) => {
+                "as many disks were lost as a write has copies, so writes from before that were no longer checked"
+            }
+            _ => return None,
+        };
+        Some(reason.into())
     }
 }
 
@@ -160,7 +171,7 @@ impl<V: Data> Watch<V> {
         };
         let fresh = self.ledger.check_get(get, puts, siblings);
         self.stale_gets += u64::from(fresh.is_err());
-        if self.reads_are_fresh && !self.has_lost_disk {
+        if self.reads_are_fresh && self.disks_lost == 0 {
             fresh.and(self.ledger.check_deletes(get, deletes, context))
         } else {
             Ok(())

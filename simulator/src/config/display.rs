@@ -3,6 +3,7 @@ use std::fmt;
 
 use crate::rate::RATE;
 use crate::scenario::{Moment, Rule, Scenario};
+use crate::step_limit::MAX_STEPS;
 
 use super::{Config, Delay, Priorities, Strikes};
 
@@ -33,6 +34,9 @@ impl fmt::Display for Config {
         writeln!(f, "clients = {clients}")?;
         writeln!(f, "operations = {operations}")?;
         writeln!(f, "safety = {safety:?}")?;
+        if let Some(steps) = load.get(MAX_STEPS) {
+            writeln!(f, "{MAX_STEPS} = {steps}")?;
+        }
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
         if let Some(rate) = load.get(RATE) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::{Config, Delay, Priorities, Strikes};
 use crate::Fault;
 use crate::rate::{self, RATE, Rate};
+use crate::step_limit::MAX_STEPS;
 use crate::suggestion::suggestion;
 
 /// The name of a knob and its new value: `network.loss` and `0.1`.
@@ -40,14 +41,16 @@ enum Slot<'a> {
     /// Any text. Who makes the workload checks it.
     Load(&'a mut String),
     Rate(&'a mut BTreeMap<String, String>),
+    MaxSteps(&'a mut BTreeMap<String, String>),
 }
 
 /// The knobs except those of [`Fault::striking`].
-const NAMES: [&str; 31] = [
+const NAMES: [&str; 32] = [
     "nodes",
     "clients",
     "operations",
     "safety",
+    MAX_STEPS,
     "liveness.operations",
     "liveness.within",
     RATE,
@@ -119,6 +122,7 @@ impl Config {
             "liveness.operations" => Slot::Count(&mut liveness.operations),
             "liveness.within" => Slot::Time(&mut liveness.within),
             RATE => Slot::Rate(load),
+            MAX_STEPS => Slot::MaxSteps(load),
             "client.think" => Slot::Span(&mut client.think),
             "client.try_for" => Slot::Time(&mut client.try_for),
             "client.back_off" => Slot::Span(&mut client.back_off),
@@ -160,7 +164,7 @@ impl Slot<'_> {
     /// Says how a value of this type is written.
     fn due(&self) -> &'static str {
         match self {
-            Slot::Number(_) | Slot::Count(_) => "a whole number",
+            Slot::Number(_) | Slot::Count(_) | Slot::MaxSteps(_) => "a whole number",
             Slot::Share(_) => "a share: 0.1, or 10%",
             Slot::Flag(_) => "true or false",
             Slot::Time(_) => "a time: 500ms, 2s",
@@ -199,6 +203,9 @@ impl Slot<'_> {
             Slot::Rate(load) if text == "none" => drop(load.remove(RATE)),
             Slot::Rate(load) => {
                 drop(load.insert(RATE.to_owned(), Rate::parse(text).map(|_| text.to_owned())?))
+            }
+            Slot::MaxSteps(load) => {
+                load.insert(MAX_STEPS.to_owned(), text.replace('_', "").parse::<u64>().ok()?.to_string());
             }
             Slot::Strikes(fault, strikes) => {
                 if text == "none" {

@@ -1,5 +1,5 @@
 //! The properties of a stream, as checks of a run: its counts are those of one sequential run over the log.
-use alloc::{format, vec::Vec};
+use alloc::{format, string::String, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation};
 
@@ -13,6 +13,7 @@ const COUNTS: &str = "Counts Are Sequential";
 pub struct Watch {
     to_checkpoint: State,
     to_end: State,
+    has_checked_counts: bool,
 }
 
 impl Watch {
@@ -37,7 +38,7 @@ impl Watch {
         };
         if node.role == Role::Source && notes(|event| *event == StreamEvent::Booted) {
             // The crash may have taken back the end of the log.
-            *self = Watch::default();
+            (self.to_checkpoint, self.to_end) = Default::default();
         }
         let nodes: Option<Vec<&Stream>> = node.config.members.iter().map(|member| find(*member)).collect();
         let Some([source, operators @ ..]) = nodes.as_deref() else { return Ok(()) };
@@ -47,6 +48,7 @@ impl Watch {
         let attempt = source.disk.attempt;
         match operators.last() {
             Some(sink) if source.is_drained(attempt) && operators.iter().all(|it| it.is_drained(attempt)) => {
+                self.has_checked_counts |= !source.disk.log.is_empty();
                 advance(&mut self.to_end, source, source.disk.log.len() as u64);
                 compare(COUNTS, "the sink", sink.state(), &self.to_end)
             }
@@ -118,5 +120,10 @@ impl Observer<Stream> for Watch {
             }
             _ => Ok(()),
         }
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (property == COUNTS && !self.has_checked_counts)
+            .then(|| "the stream never came to rest with an entry in its log and all nodes up".into())
     }
 }

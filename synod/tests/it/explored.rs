@@ -110,3 +110,49 @@ fn invariants_of_runs_are_judged_on_every_way() {
     );
     assert_eq!(without, Ok(None));
 }
+
+/// The register under an invariant that assumes that no node crashes.
+struct Fragile;
+
+impl Algorithm for Fragile {
+    type Node = toy::Server;
+    const NAME: &'static str = "toy-fragile";
+
+    fn config(nodes: u32) -> (u32, toy::Defect) {
+        Toy::<NONE>::config(nodes)
+    }
+}
+
+impl Simulated for Fragile {
+    fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Ask {
+        Toy::<NONE>::request(client, nth, draws)
+    }
+
+    fn invariants() -> Box<dyn Invariants<toy::Server>> {
+        Box::new(UntilACrash(false))
+    }
+}
+
+#[derive(Clone, Debug)]
+struct UntilACrash(bool);
+
+impl Observer<toy::Server> for UntilACrash {
+    fn observe(&mut self, step: &Step<'_, toy::Server>, _: Nodes<'_, toy::Server>) -> Result<(), Violation> {
+        self.0 |= matches!(step.what, What::Crashed { .. });
+        Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (self.0 && property == "Invariants").then(|| "a node has crashed".to_owned())
+    }
+}
+
+#[test]
+fn a_users_invariant_that_stops_on_some_path_is_reported_as_not_checked() {
+    let explore = |budget| {
+        explored::<Fragile>(budget, vec![vec![Ask::Put(7)]], &crate::test("fragile"), Effort::default())
+    };
+    assert_eq!(explore("requests=1"), Ok(None));
+    let note = explore("requests=1,crashes=1").expect("nothing is violated");
+    assert_eq!(note.as_deref(), Some("cargo test fragile: not checked: Invariants: a node has crashed"));
+}

@@ -130,8 +130,8 @@ impl SagaEvent {
                 note!("gives up {saga}").because(format!("step {index} was not answered in time")).detail()
             }
             SagaEvent::Advanced { saga, task } | SagaEvent::Finished { saga, task } => match task {
-                Task::Completed => note!("{saga} is COMPLETED"),
-                Task::Compensated => note!("{saga} is COMPENSATED").detail(),
+                Task::Completed => Note::fact(format!("{saga} is COMPLETED")),
+                Task::Compensated => Note::fact(format!("{saga} is COMPENSATED")).detail(),
                 _ => note!("logs {task:?} for {saga}").routine(),
             },
             SagaEvent::Ignored { from } => {

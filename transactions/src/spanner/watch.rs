@@ -6,7 +6,7 @@ use alloc::{
     vec::Vec,
 };
 
-use synod_protocol::{Answer, Interval, Node, Nodes, Observer, Place, Step, Time, Violation, What};
+use synod_protocol::{Answer, Interval, Node, NodeId, Nodes, Observer, Place, Step, Time, Violation, What};
 
 use super::{CallId, Clock, Config, Key, Request, Response, Spanner, Timestamp, Value};
 
@@ -20,7 +20,8 @@ const NO_STALE_READS: &str = "No Stale Reads";
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     config: Option<Config>,
-    is_bound_broken: bool,
+    /// The first node whose clock left its bound, and when.
+    bound_broken: Option<(NodeId, Time)>,
     open: BTreeMap<CallId, Open>,
     /// The greatest commit timestamp that a client has been told.
     newest: Timestamp,
@@ -51,9 +52,9 @@ impl<N: Node<Request = Request, Response = Response> + AsRef<Spanner>> Observer<
             (What::Booted { .. }, Place::Node(id)) if self.config.is_none() => {
                 self.config = nodes.get(id).map(|node| node.as_ref().config().clone());
             }
-            (What::Handled { clock, .. }, _) => {
+            (What::Handled { clock, .. }, Place::Node(id)) if self.bound_broken.is_none() => {
                 let is_broken = |it: &Config| !Interval::around(*clock, it.uncertainty).contains(step.at);
-                self.is_bound_broken |= self.config.as_ref().is_some_and(is_broken);
+                self.bound_broken = self.config.as_ref().is_some_and(is_broken).then_some((id, step.at));
             }
             (What::Called { caller, request, .. }, _) => {
                 if let Entry::Vacant(place) = self.open.entry((*caller).into()) {
@@ -79,6 +80,12 @@ impl<N: Node<Request = Request, Response = Response> + AsRef<Spanner>> Observer<
             _ => {}
         }
         Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        let rests_on_clocks = [COMMIT_WAIT, EXTERNAL_CONSISTENCY, NO_STALE_READS].contains(&property);
+        let (id, at) = self.bound_broken.filter(|_| rests_on_clocks)?;
+        Some(format!("the clock of {id} left its bound at {at}"))
     }
 }
 
@@ -108,7 +115,9 @@ impl Watch {
         let Open { request: request @ Request::Transaction { .. }, step, newest } = open else {
             return Ok(());
         };
-        let Some(config) = self.config.as_ref().filter(|_| !self.is_bound_broken) else { return Ok(()) };
+        let Some(config) = self.config.as_ref().filter(|_| self.bound_broken.is_none()) else {
+            return Ok(());
+        };
         if config.waits() {
             let has_passed = request.appends().is_empty() || at.0.saturating_mul(1_000) < now.0;
             ensure(has_passed, COMMIT_WAIT, || {

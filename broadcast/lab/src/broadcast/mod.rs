@@ -12,11 +12,11 @@ use std::time::Duration;
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Dot, Guarantee, View, Watch};
 use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
-use synod_simulator::{Disagreement, Draws, Predicates, Sometimes, Tolerance};
+use synod_simulator::{CONVERGENCE, Disagreement, Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
-    Invariants, Simulated, Usual, differing,
+    Exemption, Invariants, Simulated, Usual, differing,
     film::{Holds, MOST_CELLS, Rank, Role, Roles, Row},
     summary::Summary,
 };
@@ -66,7 +66,10 @@ impl Simulated for Broadcast {
 
     /// Integrity, and the order that is guaranteed.
     fn invariants() -> Box<dyn Invariants<BroadcastNode>> {
-        Box::new(Watch::<u64>::default())
+        let best_effort = |node: &BroadcastNode| {
+            (node.guarantee() == Guarantee::BestEffort).then_some("best-effort broadcast does not promise it")
+        };
+        Box::new((Watch::<u64>::default(), Exemption::new(CONVERGENCE, best_effort)))
     }
 
     fn properties(config: &Config) -> &'static [&'static str] {

@@ -96,4 +96,14 @@ impl Watch<BrachaNode> for Memory {
         let lacking = watch::lacking(&nodes.collect::<Vec<_>>()).filter(|_| !self.has_crashed);
         lacking.map_or(Ok(()), |story| Err(Violation::new(TOTALITY, story)))
     }
+
+    fn not_checked(property: &str, budget: Budget, has_settled: bool) -> Option<&'static str> {
+        match property {
+            TOTALITY if !has_settled => Some("no state has all messages delivered"),
+            TOTALITY if budget.crashes + budget.drops > 0 => {
+                Some("paths with a crash or a loss are left out")
+            }
+            _ => None,
+        }
+    }
 }

@@ -33,7 +33,7 @@ pub(crate) struct RunArgs {
     #[arg(value_parser = algorithm())]
     pub algorithm: &'static Entry,
 
-    /// Number of nodes, usually odd [default: the algorithm's own; 5 with --faults or --scenario]
+    /// Number of nodes, usually odd [default: the algorithm's own; at least 5 with --faults or --scenario]
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=99), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 

@@ -80,7 +80,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     let found = report.exploration.found.as_ref().map(|found| &found.counterexample);
     args.film.write(&entry.subject, found.or(report.exploration.shown.as_ref()))?;
     match args.json {
-        true => println!("{:#}", report.json()),
+        true => println!("{:#}", report.json(&entry.subject)),
         false => print!("{}", report.text(&entry.subject)),
     }
     eprintln!("{}", report.pace());
@@ -150,7 +150,7 @@ fn write(entry: &Entry, exploration: &Exploration, mut folder: Folder) -> anyhow
     for (name, counterexample) in found.into_iter().chain(shown) {
         let name = name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "-");
         let name = format!("{}-{}-{name}", entry.name(), exploration.scope);
-        let text = counterexample.text(&entry.subject);
+        let text = counterexample.recording(&entry.subject);
         folder.write(&format!("{name}.replay.jsonl"), |mut file| Ok(file.write_all(text.as_bytes())?))?;
         let film = counterexample.film(&entry.subject);
         folder.write(&format!("{name}.html"), |mut file| Ok(file.write_all(film.as_bytes())?))?;

@@ -4,11 +4,14 @@ use std::{fs, path::Path, sync::atomic::Ordering};
 use anstream::{eprintln, print};
 use anyhow::anyhow;
 use clap::ValueEnum;
-use synod_lab_core::measure::{self, Plan, Table};
+use synod_lab_core::{
+    measure::{self, Plan, Table},
+    settings,
+};
 use synod_protocol::Violation;
 
 use crate::{
-    args::{Files, Knob, MeasureArgs, RunArgs, SpanDetail, TableFormat},
+    args::{Faults, Files, Knob, MeasureArgs, RunArgs, SpanDetail, TableFormat},
     exit::Exit,
     failure::{Failure, told},
     verbs::{interruptible, run::Options, sweep::progress},
@@ -53,9 +56,7 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
         options.seed = seed;
         options
     };
-    if let Ok((config, _)) = options[0].configured() {
-        options[0].warn(&config);
-    }
+    warn(args, &options);
     let configure = |value: &str, seed| options_of(value, seed).configured().map_err(|it| told(&it.error));
     let interrupted = interruptible("measurement");
     let bar = progress("measuring", args.seeds.count(None).saturating_mul(values.len() as u64));
@@ -165,19 +166,50 @@ fn run_args(args: &MeasureArgs) -> RunArgs {
 /// The command line of `synod run` for one value of the setting.
 fn varied(args: &MeasureArgs, value: &str) -> RunArgs {
     let mut run = run_args(args);
-    // The time between calls follows the options, and not `--set`. The number of nodes is always set, because `--nodes` would
-    // choose the algorithm's own scenario for one size only.
-    let number = value.parse::<u32>().ok().filter(|_| !args.swarm);
-    let time = humantime::parse_duration(value)
-        .ok()
-        .filter(|time| (1..=7 * 24 * 3_600_000).contains(&time.as_millis()));
-    match (args.over.setting.as_str(), number) {
-        ("clients", Some(clients @ 1..=10_000)) => run.clients = Some(clients),
-        ("operations", Some(calls @ 1..=10_000_000)) => run.ops = Some(calls.into()),
-        ("safety", _) if time.is_some() => run.sim_time = time,
-        (setting, _) => run.set.push(Knob((setting.to_owned(), value.to_owned()))),
+    run.set.push(Knob((args.over.setting.clone(), value.to_owned())));
+    // An algorithm's own defaults apply to one number of nodes only. Naming the faults gives all rows the common defaults.
+    if args.over.setting == "nodes"
+        && args.over.values.len() > 1
+        && run.faults.is_none()
+        && run.scenario.is_none()
+    {
+        run.faults = Some(Faults(args.algorithm.subject.faults.to_vec()));
     }
     run
+}
+
+/// The seeds in which a setting has to show an effect.
+fn first_seeds(args: &MeasureArgs) -> Vec<u64> {
+    args.seeds.range().take(3).collect()
+}
+
+/// Warns of settings without an effect. The varied setting has none if all its values make the same runs.
+fn warn(args: &MeasureArgs, rows: &[Options]) {
+    let Ok((config, _)) = rows[0].configured() else { return };
+    // A setting may matter in some rows only.
+    let idle_in = |row: &Options| row.without_effect(&first_seeds(args));
+    let mut idle = idle_in(&rows[0]);
+    idle.retain(|setting| {
+        setting.0 != args.over.setting && rows[1..].iter().rev().all(|row| idle_in(row).contains(setting))
+    });
+    rows[0].warn(&config, &idle, first_seeds(args).len());
+    let run = |row: &Options, seed| {
+        let mut row = row.clone();
+        row.seed = seed;
+        row.configured().ok()
+    };
+    let is_like_the_first = |row: &Options| {
+        first_seeds(args).into_iter().all(|seed| {
+            let both = run(&rows[0], seed).zip(run(row, seed));
+            both.is_some_and(|(first, other)| settings::are_alike(&args.algorithm.subject, &first, &other))
+        })
+    };
+    if rows.len() > 1 && rows[1..].iter().rev().all(is_like_the_first) {
+        eprintln!(
+            "warning: --over {} has no effect: all its values make the same first runs",
+            args.over.setting
+        );
+    }
 }
 
 /// Names the first run of a list of seeds that failed, and the first that could not be checked. Returns the exit code for them.

@@ -9,18 +9,19 @@ use std::{
 use anstream::{eprintln, println};
 use clap::Args;
 use synod_lab_core::{
-    Counterexample,
+    Counterexample, Subject,
     counterexample::{
         Course,
         actions::Line,
         file::{ReplayFileError, algorithm_of},
         nothing,
+        replay::Until,
     },
 };
 use synod_simulator::Config;
 use tiny_http::{Header, Method, Request, Response, Server};
 
-use super::{algorithm_in, open};
+use super::{algorithm_in, open, origin};
 use crate::{
     algorithms,
     args::whole,
@@ -67,7 +68,7 @@ const MOST_BODY: u64 = 1 << 20;
 /// # Errors
 /// There is no such algorithm or file, or the port is taken.
 pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
-    let (subject, mut played) = subject_and_beginning(args)?;
+    let (subject, mut played, differs) = subject_and_beginning(args)?;
     let mut warning = String::new();
     if let Some(step) = args.step {
         (played, warning) = steps::until(subject, &played, step)
@@ -76,7 +77,8 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     if !warning.is_empty() {
         eprintln!("warning: {warning}");
     }
-    let stage = Stage::new((subject, played)).telling(warning);
+    differs.iter().for_each(|differs| eprintln!("warning: {differs}"));
+    let stage = Stage::new((subject, played)).telling(warning).differing(differs);
     let port = args.port;
     let server = Server::http(("127.0.0.1", port)).map_err(|error| {
         Failure::environment(anyhow::anyhow!(
@@ -98,10 +100,10 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     Ok(Exit::Holds)
 }
 
-/// What is played, and what happened before.
+/// Returns what is played, what happened before, and where this program differs from the recording of that.
 fn subject_and_beginning(
     args: &PlayArgs,
-) -> Result<(&'static synod_lab_core::Subject, Counterexample), Failure> {
+) -> Result<(&'static Subject, Counterexample, Option<String>), Failure> {
     let usage = |why: String| Failure::usage(anyhow::anyhow!(why));
     if let Some(entry) = algorithms::find(&args.what) {
         if args.step.is_some() {
@@ -119,7 +121,7 @@ fn subject_and_beginning(
         (subject.validate)(&node, nodes).map_err(|why| usage(format!("--nodes {nodes}: {why}")))?;
         let violation = nothing("directed by hand");
         let course = Course::Actions(Vec::new());
-        return Ok((subject, Counterexample { seed: None, nodes, node, violation, course }));
+        return Ok((subject, Counterexample { seed: None, nodes, node, violation, course }, None));
     }
     let file = Path::new(&args.what);
     if !file.exists() {
@@ -133,17 +135,22 @@ fn subject_and_beginning(
     if args.nodes.is_some() {
         return Err(usage("--nodes: a replay file says itself how many there are".to_owned()));
     }
-    let (subject, found) = match origin_of_film(file)? {
+    let of_film = origin_of_film(file)?;
+    let (subject, recording, found) = match &of_film {
         Some(origin) => {
             let first = origin.lines().next().unwrap_or_default();
             let name = algorithm_of(first).map_err(Failure::of_file(file))?;
             let entry = algorithms::find(&name).ok_or(ReplayFileError::OtherAlgorithm { found: name });
             let subject = &entry.map_err(Failure::of_file(file))?.subject;
-            (subject, Counterexample::read(subject, &mut origin.as_bytes(), false))
+            (
+                subject,
+                origin::in_text(subject, origin, file)?,
+                Counterexample::read(subject, &mut origin.as_bytes(), false),
+            )
         }
         None => {
             let subject = &algorithm_in(file)?.subject;
-            (subject, Counterexample::read(subject, &mut open(file)?, false))
+            (subject, origin::in_file(subject, file)?, Counterexample::read(subject, &mut open(file)?, false))
         }
     };
     let found = found.map_err(Failure::of_file(file))?;
@@ -159,7 +166,32 @@ fn subject_and_beginning(
             file.display()
         )));
     }
-    Ok((subject, found))
+    let differs = match recording {
+        Some(recording) => recording.difference(subject, &found).map(|difference| difference.to_string()),
+        None => lost_violation(subject, &found),
+    };
+    if let (Some(differs), Some(_)) = (&differs, of_film) {
+        return Err(usage(format!(
+            "{}: {differs}, so the debugger would show another run. Open the film in a browser, or record it again with this program",
+            file.display()
+        )));
+    }
+    Ok((subject, found, differs))
+}
+
+/// Files without a recording do not say whose code made them. Other code shows only if the replay misses the file's violation.
+fn lost_violation(subject: &Subject, found: &Counterexample) -> Option<String> {
+    let replayed = (subject.replay)(found, Until::default()).ok().filter(|_| found.is_violated())?;
+    let property = &found.violation.property;
+    match (replayed.skipped, replayed.violation) {
+        (_, Some(violation)) if violation.property == *property => None,
+        (Some((number, action)), _) => {
+            Some(format!("with this program's code, action {number} cannot happen ({action})"))
+        }
+        (None, _) => Some(format!(
+            "the recorded code violated {property} in the last step, and this program's code does not"
+        )),
+    }
 }
 
 /// The replay file within a film; `None`: the file is no page.

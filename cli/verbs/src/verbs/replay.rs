@@ -1,7 +1,7 @@
 //! `synod replay`: plays a counterexample again, up to any of its steps.
 use std::{io::ErrorKind, path::PathBuf};
 
-use anstream::println;
+use anstream::{eprintln, println};
 use clap::Args;
 use serde_json::json;
 use synod_lab_core::{
@@ -13,7 +13,7 @@ use synod_lab_core::{
 use synod_protocol::{NodeId, Violation};
 use synod_simulator::untimed::is_same;
 
-use super::{algorithm_in, open};
+use super::{algorithm_in, open, origin};
 use crate::{
     args::{node, whole},
     exit::{self, Exit},
@@ -46,7 +46,7 @@ pub(crate) struct ReplayArgs {
     #[arg(long, value_name = "FILE", conflicts_with = "walk")]
     pub svg: Option<PathBuf>,
 
-    /// Accept a file that was edited by hand, and skip its impossible actions
+    /// Accept a file that was edited by hand or recorded with other code, and skip its impossible actions
     #[arg(long)]
     pub edited: bool,
 
@@ -61,7 +61,10 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     let ReplayArgs { file, until, state, walk, film, svg, edited, json } = args;
     let entry = algorithm_in(&file)?;
     let subject = &entry.subject;
+    let recording = if edited { None } else { origin::in_file(subject, &file)? };
     let found = Counterexample::read(subject, &mut open(&file)?, edited).map_err(Failure::of_file(&file))?;
+    let differs = recording.and_then(|recording| recording.difference(subject, &found));
+    differs.iter().for_each(|differs| eprintln!("warning: {differs}"));
     if walk {
         let (mut input, mut out) = (std::io::stdin().lock(), anstream::stdout().lock());
         return match synod_lab_core::walk(subject, &found, &mut input, &mut out) {
@@ -94,6 +97,8 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
             "stopped": replayed.stopped,
             "steps": steps,
             "state": replayed.state,
+            "properties": replayed.verdicts(),
+            "differs_at_step": differs.map(|differs| differs.step),
         });
         println!("{document:#}");
         return Ok(exit);
@@ -118,6 +123,11 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         None if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
         None if found.is_violated() => println!("  nothing is violated any more"),
         None => println!("  nothing is violated"),
+    }
+    if replayed.violation.is_none() {
+        for (names, reason) in replayed.verdicts().not_checked() {
+            println!("? not checked: {names}: {reason}");
+        }
     }
     if let (Some(node), Some(state)) = (state, &replayed.state) {
         println!("\n{node} after step {steps}:");

@@ -3,7 +3,7 @@ use std::{
     fs,
     hash::{BuildHasher, RandomState},
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anstream::{eprintln, print, println};
@@ -22,7 +22,7 @@ use crate::{
     failure::Failure,
     files::Folder,
     film,
-    verbs::{ends_without_a_trace, is_terminal},
+    verbs::{ends_without_a_trace, grouped, is_terminal},
 };
 
 #[cfg(feature = "otlp")]
@@ -32,10 +32,11 @@ mod no_export;
 mod options;
 mod report;
 mod rules;
+mod verdicts;
 use export::{Exported, Target};
 #[cfg(not(feature = "otlp"))]
 use no_export as export;
-pub(crate) use options::{Options, has_enough_nodes};
+pub(crate) use options::{Options, warn_of_settings};
 use report::{Report, Written};
 
 /// The files have every step of a run whose trace is no larger than this, in bytes. Of a longer one they keep stretches.
@@ -43,6 +44,9 @@ const WHOLE: usize = 4_000_000;
 
 /// The same where the spans go to a server, in which one can search.
 const WHOLE_ON_A_SERVER: usize = 40_000_000;
+
+/// A run with fewer events prints no progress without a terminal, however slow the machine is.
+const QUIET_EVENTS: u64 = 1_000_000;
 
 /// A lecture has a fixed seed, so that the class sees the run that was prepared for it.
 const LECTURE_SEED: u64 = 1;
@@ -69,15 +73,22 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
         }
     };
     let (config, node) = options.configured()?;
-    options.warn(&config);
+    options.warn(&config, &options.without_effect(&[seed]), 1);
     if args.lecture && args.html.is_none() {
         // With `--files none`, the film is the only file in the folder.
         Folder::open(&out).and_then(Folder::finish).map_err(Failure::environment)?;
         args.html = Some(out.join("lecture.html"));
     }
     args.html.as_deref().map_or(Ok(()), film::check)?;
-    let run = simulate(entry, &config, &node, args.verbose)?;
-    if run.violation.is_none() {
+    let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
+    if config.has_stopped(&run.counts, run.end) {
+        let (steps, end) = (grouped(run.counts.steps), run.end);
+        eprintln!(
+            "warning: the run was stopped after {steps} steps, at {end} of virtual time, because its steps far outgrow its calls; \
+             look for retries or timers that multiply, or raise the limit with --set max_steps=N"
+        );
+    }
+    if run.violation.is_none() && !config.has_stopped(&run.counts, run.end) {
         for rule in &run.idle_rules {
             eprintln!(
                 "warning: rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
@@ -107,17 +118,26 @@ fn simulate(
     node: &Json,
     verbose: bool,
 ) -> Result<synod_lab_core::run::Run, Failure> {
-    // The bar counts virtual milliseconds. It is shown only on a terminal.
+    // The bar counts virtual milliseconds. Without a terminal, a long run prints a line now and then.
     let bar = match is_terminal() {
         true => {
             let style =
-                ProgressStyle::with_template("simulating {bar:30} {pos} of {len} virtual ms, eta {eta}");
+                ProgressStyle::with_template("simulating {bar:30} {pos} of {len} virtual ms{msg}, eta {eta}");
             ProgressBar::new(config.safety.as_millis() as u64)
                 .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
         }
         false => ProgressBar::hidden(),
     };
-    let run = (entry.run)(config, node, verbose, &mut |now| bar.set_position(now.0 / 1_000_000));
+    let (mut events, mut last_line) = (0, Instant::now());
+    let run = (entry.run)(config, node, verbose, &mut |now| {
+        events += synod_lab_core::run::EVENTS_PER_PROGRESS;
+        bar.set_message(format!(", {} events", grouped(events)));
+        bar.set_position(now.0 / 1_000_000);
+        if bar.is_hidden() && events >= QUIET_EVENTS && last_line.elapsed() >= Duration::from_secs(5) {
+            last_line = Instant::now();
+            eprintln!("simulating: {} events, {now} of virtual time", grouped(events));
+        }
+    });
     bar.finish_and_clear();
     run.map_err(Failure::usage)
 }
@@ -195,7 +215,7 @@ fn record(
 /// Writes the film of the run, as one of its files.
 fn shoot(report: &mut Report, node: &Json, page: &Path, whole: bool) -> Result<(), Failure> {
     let film = film::of_run(report.entry, &report.config, node, &report.run, whole)?;
-    film::write(&if report.options.lecture { film.for_a_lecture() } else { film }, page)?;
+    film::write(&if report.options.lecture.is_some() { film.for_a_lecture() } else { film }, page)?;
     let bytes = fs::metadata(page).map_or(0, |data| data.len());
     report.written.get_or_insert_default().push(Written { path: page.to_owned(), bytes });
     Ok(())

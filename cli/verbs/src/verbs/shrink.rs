@@ -89,6 +89,9 @@ pub(crate) fn shrink(args: ShrinkArgs) -> Result<Exit, Failure> {
 
 fn of_counterexample(entry: &Entry, file: &Path, edited: bool) -> Result<Option<Found>, Failure> {
     let subject = &entry.subject;
+    if !edited {
+        super::origin::in_file(subject, file)?;
+    }
     let found = Counterexample::read(subject, &mut open(file)?, edited).map_err(Failure::of_file(file))?;
     Ok(match &found.course {
         Course::Actions(_) => (subject.shrink_actions)(&found),
@@ -127,7 +130,7 @@ fn write(entry: &Entry, found: &Found, mut folder: Folder, name: String) -> Resu
     let (subject, found) = (&entry.subject, &found.counterexample);
     let stem = name.trim_end_matches(".jsonl").trim_end_matches(".replay").to_owned();
     let files = [
-        (name, found.text(subject)),
+        (name, found.recording(subject)),
         (format!("{stem}.rs"), found.rust_test(subject, None)),
         (format!("{stem}.html"), found.film(subject)),
     ];

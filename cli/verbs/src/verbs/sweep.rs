@@ -13,19 +13,20 @@ use serde_json::{Value, json};
 use synod_lab_core::{
     Entry,
     counterexample::limit::Limit,
-    draw::{Overrides, draw},
-    node_knobs,
+    draw::{Overrides, try_draw},
+    node_knobs, settings,
     sweep::{
         self, Options, Progress, Report, Shrinking,
+        coverage::Coverage,
         tally::{SCHEMA, Tally, Violated},
         usual_folder,
     },
 };
-use synod_simulator::{Config, Fault};
+use synod_simulator::{Config, Fault, Scenario};
 
 use super::{
     beyond, grouped, interruptible, is_terminal, read_scenario,
-    run::{has_enough_nodes, warn_of_idle_damage},
+    run::{warn_of_idle_damage, warn_of_settings},
     unreadable,
 };
 use crate::{
@@ -38,6 +39,7 @@ use crate::{
 /// The result of a sweep, with the files and the speed of this machine.
 struct Outcome {
     tally: Tally,
+    coverage: Coverage,
     reports: Vec<Report>,
     files: Vec<PathBuf>,
     /// Why some files could not be written. The result is printed all the same.
@@ -86,6 +88,7 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     if let Some(error) = &outcome.unwritten {
         eprintln!("error: {}", told(error));
     }
+    warn_of_rare_checks(&outcome.tally, &outcome.coverage);
     if args.json {
         println!("{:#}", outcome.json());
         return Ok(outcome.exit());
@@ -94,7 +97,7 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
         report.lines.iter().for_each(|line| println!("{line}"));
         println!();
     }
-    summary(&outcome.tally);
+    summary(&outcome.tally, &outcome.coverage);
     if !outcome.tally.violated.is_empty() {
         let counts = serde_json::from_value(outcome.tally.counts.clone().into()).unwrap_or_default();
         if let Some(note) = beyond::its_promise(entry, options.faults.iter().copied(), &counts) {
@@ -124,7 +127,8 @@ fn carry_out(
     check(entry, options)?;
     let mut bar = Bar(progress("sweeping", options.seeds.count(options.shard)));
     let began = Instant::now();
-    let sweep::Swept { tally, refused } = sweep::sweep(subject, options, interrupted, &mut bar);
+    let (sweep::Swept { tally, refused }, coverage) =
+        sweep::sweep_with_coverage(subject, options, interrupted, &mut bar);
     let seeds_per_second = tally.runs as f64 / began.elapsed().as_secs_f64().max(1e-9);
     bar.0.finish_and_clear();
     if let Some((seed, error)) = refused {
@@ -145,8 +149,7 @@ fn carry_out(
         }
     };
     if let Some(folder) = folder {
-        let text =
-            serde_json::to_value(&tally).map(|tally| format!("{tally:#}\n")).map_err(Failure::internal)?;
+        let text = format!("{:#}\n", document(&tally, &coverage));
         keep(write(folder, &[(tally.file_name(), text)]));
     }
     let out = out.map_or_else(|| usual_folder(subject), Path::to_path_buf);
@@ -175,16 +178,32 @@ fn carry_out(
         }
     });
     let was_interrupted = interrupted.load(Ordering::Relaxed);
-    Ok(Outcome { tally, reports, files, unwritten, was_interrupted, seeds_per_second })
+    Ok(Outcome { tally, coverage, reports, files, unwritten, was_interrupted, seeds_per_second })
 }
+
+/// A setting gets a warning if it changes none of this many seeds. Each seed injects only some of the faults.
+const SEEDS_FOR_AN_EFFECT: usize = 30;
 
 /// Checks the knobs before the sweep begins.
 fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
     let subject = &entry.subject;
-    let first = draw(subject, options.seeds.from, &options.faults, &options.overrides);
-    has_enough_nodes(entry, &first)?;
-    (subject.check_load)(&first.workload()).map_err(Failure::usage)?;
-    options.overrides.node(subject, &first).map_err(Failure::usage)?;
+    let Overrides { scenario, set } = &options.overrides;
+    let configure = |scenario: Option<&Scenario>, set: &[_], seed| {
+        let overrides =
+            Overrides { scenario: scenario.map(|it| (PathBuf::new(), it.clone())), set: set.to_vec() };
+        try_draw(subject, seed, &options.faults, &overrides)
+    };
+    let scenario = scenario.as_ref().map(|(_, scenario)| scenario);
+    let (first, _) =
+        configure(scenario, set, options.seeds.from).map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
+    let seeds: Vec<u64> = options.seeds.of(options.shard).take(SEEDS_FOR_AN_EFFECT).collect();
+    let valid = |scenario: Option<&_>, set: &[_], seed| configure(scenario, set, seed).ok();
+    warn_of_settings(
+        &first,
+        set,
+        &settings::without_effect(subject, (scenario, set), &seeds, &valid),
+        seeds.len(),
+    );
     // The default faults contain some that can strike only larger clusters, and need no warning.
     if options.faults != subject.faults {
         let mut config = Config::new(0).with_faults(&options.faults);
@@ -250,7 +269,7 @@ impl Outcome {
             })
         };
         json!({
-            "tally": self.tally,
+            "tally": document(&self.tally, &self.coverage),
             "failures": self.tally.failures(),
             "stories": self.reports.iter().map(story).collect::<Vec<_>>(),
             "files": self.files,
@@ -258,6 +277,24 @@ impl Outcome {
             "interrupted": self.was_interrupted,
             "seeds_per_second": self.seeds_per_second,
         })
+    }
+}
+
+/// The key under which a sweep's report says in how many seeds each property was checked. Versions up to 0.1.0 do not write it.
+const PROPERTIES: &str = "properties";
+
+fn document(tally: &Tally, coverage: &Coverage) -> Value {
+    let mut document = json!(tally);
+    if coverage.iter().next().is_some() {
+        document[PROPERTIES] = json!(coverage);
+    }
+    document
+}
+
+/// A sweep that a violation has ended has too few seeds for this warning to mean anything.
+fn warn_of_rare_checks(tally: &Tally, coverage: &Coverage) {
+    if tally.violated.is_empty() {
+        coverage.warnings(tally.runs).iter().for_each(|warning| eprintln!("warning: {warning}"));
     }
 }
 
@@ -273,7 +310,7 @@ fn exit(tally: &Tally) -> Exit {
 }
 
 /// Prints the totals of all seeds.
-fn summary(tally: &Tally) {
+fn summary(tally: &Tally, coverage: &Coverage) {
     let count = |name: &str| grouped(tally.counts.get(name).and_then(|count| count.as_u64()).unwrap_or(0));
     println!(
         "seeds        {} of {}, {} violated, {} undecided",
@@ -290,6 +327,7 @@ fn summary(tally: &Tally) {
         count("crashes"),
         count("partitions"),
     );
+    checked(tally, coverage);
     sometimes(tally);
     let told = |seeds: &mut dyn ExactSizeIterator<Item = u64>| {
         let more = if seeds.len() > 12 { " …" } else { "" };
@@ -301,6 +339,27 @@ fn summary(tally: &Tally) {
     }
     if !tally.undecided.is_empty() {
         println!("undecided    {}", told(&mut tally.undecided.iter().copied()));
+    }
+}
+
+/// Prints in how many seeds each property was checked.
+fn checked(tally: &Tally, coverage: &Coverage) {
+    let (always, others): (Vec<_>, Vec<_>) =
+        coverage.iter().partition(|checked| checked.seeds() == tally.runs);
+    if !always.is_empty() {
+        let names: Vec<&str> = always.iter().map(|checked| checked.property.as_str()).collect();
+        println!("checked      in every seed: {}", names.join(", "));
+    }
+    // A failed assertion is a property only of the seeds in which it fails.
+    for checked in
+        others.iter().filter(|checked| checked.holds + checked.not_checked > 0 || checked.violated == 0)
+    {
+        let (seeds, property) = (grouped(checked.seeds()), &checked.property);
+        println!(
+            "checked      in {seeds} of {} seeds: {property} ({})",
+            grouped(tally.runs),
+            checked.reason()
+        );
     }
 }
 
@@ -317,23 +376,32 @@ fn sometimes(tally: &Tally) {
 }
 
 fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
-    let mut parts = Vec::new();
+    let (mut parts, mut coverage) = (Vec::new(), Some(Coverage::default()));
     for path in &args.merge {
-        parts.push(tally_of(path).map_err(Failure::usage)?);
+        let (part, its) = tally_of(path).map_err(Failure::usage)?;
+        // The counts of only some parts would say too little about the whole.
+        match (&mut coverage, its) {
+            (Some(coverage), Some(its)) => coverage.merge(&its),
+            _ if part.runs == 0 => {}
+            _ => coverage = None,
+        }
+        parts.push(part);
     }
+    let coverage = coverage.unwrap_or_default();
     let tally = Tally::merge(parts).map_err(|why| Failure::usage(anyhow::anyhow!("--merge: {why}")))?;
+    warn_of_rare_checks(&tally, &coverage);
     if args.json {
-        println!("{:#}", json!(tally));
+        println!("{:#}", document(&tally, &coverage));
     } else {
         for violated in &tally.violated {
             println!("✗ seed {}: {} violated: {}", violated.seed, violated.property, violated.story);
         }
-        summary(&tally);
+        summary(&tally, &coverage);
     }
     Ok(exit(&tally))
 }
 
-fn tally_of(path: &Path) -> anyhow::Result<Tally> {
+fn tally_of(path: &Path) -> anyhow::Result<(Tally, Option<Coverage>)> {
     let refuse = |why: String| anyhow::anyhow!("{}: {why}", path.display());
     let text = fs::read_to_string(path).map_err(|error| refuse(unreadable(&error)))?;
     let value: serde_json::Value = serde_json::from_str(&text)
@@ -345,8 +413,10 @@ fn tally_of(path: &Path) -> anyhow::Result<Tally> {
             return Err(refuse(format!("it has {other}, and this program reads {SCHEMA}: sweep again")));
         }
     }
+    let coverage = serde_json::from_value(value[PROPERTIES].clone())
+        .map_err(|error| refuse(format!("its \"{PROPERTIES}\" cannot be read ({error}); was it edited?")))?;
     let tally: Tally = serde_json::from_value(value)
         .map_err(|error| refuse(format!("it is an incomplete sweep report ({error})")))?;
     tally.check().map_err(|why| refuse(format!("{why}; was it edited? Sweep this part again")))?;
-    Ok(tally)
+    Ok((tally, coverage))
 }

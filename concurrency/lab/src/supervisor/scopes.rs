@@ -85,6 +85,10 @@ impl Watch<Process> for Memory {
         self.0.step(moment.after, moment.effects, &at)
     }
 
+    fn not_checked(property: &str, _: Budget, has_settled: bool) -> Option<&'static str> {
+        (property == AT_REST && !has_settled).then_some("no state has all signals delivered")
+    }
+
     /// No signal is on its way, so only a worker's cleanup can keep the tree from rest.
     fn settled(&self, nodes: &mut dyn Iterator<Item = &Process>) -> Result<(), Violation> {
         let all: Vec<&Process> = nodes.collect();

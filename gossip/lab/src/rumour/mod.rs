@@ -14,11 +14,11 @@ use synod_gossip::rumour::{
     invariants::{self, Watch},
 };
 use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
-use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
+use synod_simulator::{CONVERGENCE, Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
-    Invariants, Simulated, Usual, differing, events,
+    Exemption, Invariants, Simulated, Usual, differing, events,
     film::{Captions, Described, Holds, Rank, Role, Roles},
     load::{Load, Words},
     meter::Meter,
@@ -83,7 +83,11 @@ impl Simulated for Rumour {
     }
 
     fn invariants() -> Box<dyn Invariants<RumourNode>> {
-        Box::new(Watch::default())
+        let only_rumours = |site: &RumourNode| {
+            (site.config().anti_entropy_every == 0)
+                .then_some("without anti-entropy, a rumour may miss a site")
+        };
+        Box::new((Watch::default(), Exemption::new(CONVERGENCE, only_rumours)))
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {

@@ -15,7 +15,7 @@ use crate::{
     simulated::{Simulated, simulation, watch},
     step_log,
     subject::{Subject, run, typed},
-    verdict::{DETERMINISM, Ended, Judge, LIVENESS, TERMINATION, is_of_time},
+    verdict::{self, DETERMINISM, End, Ended, Judge, LIVENESS, Properties, TERMINATION, is_of_time},
 };
 
 pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Result<Replayed, ConfigError> {
@@ -27,7 +27,7 @@ pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Resu
 
 fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until: Until) -> Replayed {
     let node = typed::<A>(&found.node);
-    let goes_on = is_of_time(&found.violation);
+    let (goes_on, properties) = (is_of_time(&found.violation), Properties::of::<A>(&node));
     let judge = Judge::<A>::of(found.nodes, node, &found.node, goes_on);
     let watched = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
     let list = actions::typed(lines);
@@ -59,6 +59,11 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
         let waiting = waiting::<A>(world.calls(), world.now(), A::SERVES_WITHIN);
         owed::<A>(world.nodes()).into_iter().chain(waiting).for_each(|row| rows.untold(row, false));
     }
+    let has_answers = world.calls().iter().any(|call| call.returned.is_some());
+    let end = End { violation: None, stopped: None, liveness: None, has_answers };
+    let history = verdict::clients::<A>(world.calls()).judged();
+    rows.verdicts = properties.verdicts(&end, Some(&history), &|name| watched.borrow().1.not_checked(name));
+    violation.iter().for_each(|violation| rows.verdicts.violate(violation));
     Replayed { rows, violation, stopped, skipped, state }
 }
 
@@ -131,11 +136,15 @@ fn timed<A: Simulated>(
     let violation = if stopped {
         None
     } else if found.violation.property == DETERMINISM {
-        let hash = || run::<A, _>(config, typed::<A>(&found.node), ()).map(|(ended, ())| ended.trace_hash);
+        let hash = || run::<A, _>(config, typed::<A>(&found.node), ()).map(|(ended, ..)| ended.trace_hash);
         (hash()? != hash()?).then(|| found.violation.clone())
     } else {
         let outcome = simulation.outcome();
-        let violation = Ended::of::<A>(&outcome).violation;
+        let (properties, ask) = (Properties::of::<A>(&typed::<A>(&found.node)), |name: &str| {
+            watched.borrow().1.not_checked(name)
+        });
+        let (Ended { violation, .. }, verdicts) = Ended::of::<A>(config, &properties, &outcome, &ask);
+        rows.verdicts = verdicts;
         if rows.len() < most {
             match &violation {
                 Some(violation) if violation.property == ASSERTION => rows.assertion(&violation.story),

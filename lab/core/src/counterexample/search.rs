@@ -44,7 +44,7 @@ pub(crate) fn investigate_moves(subject: &Subject, config: &Config) -> Option<Fo
 /// Makes a run, and shrinks the list of its actions.
 pub(crate) fn shrink_run<A: Simulated>(config: &Config, node: &Json) -> Shrunk {
     let node = typed::<A>(node);
-    let Ok((ended, extract)) = run::<A, _>(config, node.clone(), Extract::default()) else {
+    let Ok((ended, _, extract)) = run::<A, _>(config, node.clone(), Extract::default()) else {
         return Shrunk::Holds;
     };
     let Some(violation) = ended.violation else { return Shrunk::Holds };

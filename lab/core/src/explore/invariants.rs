@@ -5,7 +5,10 @@
 use std::cell::RefCell;
 
 use synod_model_check::{Action, CheckError, Cluster, Engine, Limits, Progress, Scope, Watch};
-use synod_protocol::{Node as _, Violation};
+use synod_protocol::{
+    Node as _, Observer as _, Violation,
+    verdicts::{Verdict, Verdicts},
+};
 use synod_simulator::{
     DynObserver,
     untimed::{Chance, World},
@@ -14,7 +17,7 @@ use synod_simulator::{
 use super::{Searched, to_actions::Retelling};
 use crate::simulated::{self, Invariants, Simulated};
 
-/// Explores a cluster, and judges the algorithm's invariants if it has any.
+/// Explores a cluster, and judges the algorithm's invariants if it has any. `skipped` gets those that were not checked on every path.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     cluster: Cluster<A::Node, M>,
     event: &str,
@@ -22,6 +25,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
+    skipped: &mut Verdicts,
 ) -> Searched<A::Node> {
     let Some(invariants) = simulated::invariants::<A>() else {
         return cluster.check_showing(event, engine, threads, limits, progress);
@@ -33,8 +37,32 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     let (scope, opening) = (cluster.scope().clone(), cluster.opening().to_vec());
     let present = RefCell::new(Box::new(simulated::Correct(invariants)) as Box<dyn Invariants<A::Node>>);
     let mut ways = Ways::<A>::new(&scope, &opening, &present);
-    cluster
-        .check_ways(event, engine, threads, limits, progress, &mut |same, actions| ways.judge(same, actions))
+    let searched = cluster
+        .check_ways(event, engine, threads, limits, progress, &mut |same, actions| ways.judge(same, actions));
+    for Invariant { name, reason, .. } in ways.invariants {
+        skipped.set(name, Verdict::unless(reason));
+    }
+    searched
+}
+
+/// Tracks whether an invariant was checked. One that waits for its first case, such as a read, must find a case on some path. One
+/// that was being checked must not stop on any path.
+struct Invariant {
+    name: &'static str,
+    has_stopped: bool,
+    reason: Option<String>,
+}
+
+impl Invariant {
+    /// Takes the reasons for not checking the invariant that the observer gives before and after a step.
+    fn step(&mut self, before: &dyn Fn() -> Option<String>, after: Option<String>) {
+        match after {
+            _ if self.has_stopped => {}
+            None => self.reason = None,
+            Some(_) if before().is_none() => (self.has_stopped, self.reason) = (true, after),
+            Some(_) => {}
+        }
+    }
 }
 
 /// The way that is judged, with the cluster as it was after each action.
@@ -45,6 +73,7 @@ struct Ways<'a, A: Simulated> {
     /// The invariants before the first boot.
     fresh: Box<dyn Invariants<A::Node>>,
     stops: Vec<Stop<'a, A>>,
+    invariants: Vec<Invariant>,
 }
 
 struct Stop<'a, A: Simulated> {
@@ -74,7 +103,9 @@ impl<'a, A: Simulated> Ways<'a, A> {
             world.act(action);
         }
         let memory = present.borrow().clone();
-        Ways { scope, present, fresh, stops: vec![Stop { world, memory, retelling }] }
+        let invariant = |name| Invariant { name, has_stopped: false, reason: memory.not_checked(name) };
+        let invariants = simulated::invariant_names::<A>(&scope.config).into_iter().map(invariant).collect();
+        Ways { scope, present, fresh, stops: vec![Stop { world, memory, retelling }], invariants }
     }
 
     /// Goes on where the way before was the same, and returns the first violation, with the number of actions up to it.
@@ -104,8 +135,12 @@ impl<'a, A: Simulated> Ways<'a, A> {
             if let Some(violation) = world.violation() {
                 return Some((length, violation.clone()));
             }
-            let memory = self.present.borrow().clone();
-            self.stops.push(Stop { world, memory, retelling });
+            let after = self.present.borrow().clone();
+            for invariant in &mut self.invariants {
+                let name = invariant.name;
+                invariant.step(&|| memory.not_checked(name), after.not_checked(name));
+            }
+            self.stops.push(Stop { world, memory: after, retelling });
         }
         None
     }

@@ -2,11 +2,11 @@
 use std::mem;
 
 use synod_model_check::{Budget, Counts, Scope};
-use synod_protocol::{ClientId, Node};
+use synod_protocol::{ClientId, Node, verdicts::Verdict};
 use synod_simulator::{Draws, Site};
 
 use super::{Exploration, OptionError, Options, check::Check, explore_scope, invariants, listed, scope};
-use crate::simulated::Simulated;
+use crate::simulated::{Simulated, invariant_names};
 
 /// What `synod check` does with such an algorithm.
 pub(crate) const fn small<A: Simulated>() -> Check {
@@ -28,9 +28,11 @@ fn explore_small<A: Simulated>(
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<Exploration, OptionError> {
     let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
-    let invariants = A::properties(&scope.config);
+    let invariants = invariant_names::<A>(&scope.config);
     let mut explored = explore_scope::<A, ()>(scope, None, invariants::check::<A, ()>, options, goes_on)?;
-    explored.always.splice(0..0, invariants.iter().copied());
+    let exempt = explored.verdicts();
+    let is_checked = |name: &&str| !matches!(exempt.get(name), Some(Verdict::NotChecked(_)));
+    explored.always.splice(0..0, invariants.into_iter().filter(is_checked));
     Ok(explored)
 }
 

@@ -32,7 +32,7 @@ impl Subject {
             seed: seed::<A>,
             moves: moves::violation::<A>,
             shrink_moves: moves::found::<A>,
-            run: |config, node| run::<A, _>(config, typed::<A>(node), ()).map(|(ended, ())| ended),
+            run: |config, node| run::<A, _>(config, typed::<A>(node), ()).map(|(ended, ..)| ended),
             sample: sample::<A>,
             deviations: deviations::<A>,
             shrink_run: search::shrink_run::<A>,

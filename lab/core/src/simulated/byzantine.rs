@@ -21,4 +21,8 @@ impl<N: Node, O: Observer<N>> Observer<N> for Correct<O> {
         }
         self.0.observe(step, nodes.correct())
     }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        self.0.not_checked(property)
+    }
 }

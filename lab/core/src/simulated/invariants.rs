@@ -40,6 +40,10 @@ impl<N: Node> Observer<N> for Box<dyn Invariants<N>> {
     fn describe(&self, input: &Input<N>) -> Option<String> {
         (**self).describe(input)
     }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (**self).not_checked(property)
+    }
 }
 
 impl<N: Node> Clone for Box<dyn Invariants<N>> {
@@ -95,13 +99,22 @@ pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>>
     }
 }
 
-/// The names of all that a run is held to at each step: its invariants, and what clients were promised.
-pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
-    let mut properties = A::properties(config).to_vec();
-    properties.extend(A::confirmed_reads().map(|_| CONFIRMED_READS));
-    let promise = A::promise();
-    if !promise.is_nothing() {
-        properties.push(promise.property());
+/// The name for the invariants of an algorithm that lists no [`Simulated::properties`].
+const UNNAMED: &str = "Invariants";
+
+/// Returns the names of the properties that are checked after each step.
+pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
+    let mut names = A::properties(config).to_vec();
+    if names.is_empty() && !(*A::invariants()).is_nobody() {
+        names.push(UNNAMED);
     }
+    names.extend(A::confirmed_reads().map(|_| CONFIRMED_READS));
+    names
+}
+
+/// Returns the names of the safety properties: the invariants, and the promise to clients.
+pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
+    let (mut properties, promise) = (invariant_names::<A>(config), A::promise());
+    properties.extend((!promise.is_nothing()).then(|| promise.property()));
     properties
 }

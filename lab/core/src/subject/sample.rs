@@ -9,7 +9,7 @@ use super::typed;
 use crate::{
     meter::{Meter, Readings},
     simulated::{Invariants, Simulated, simulation, watch},
-    verdict::Ended,
+    verdict::{Ended, Properties},
 };
 
 /// The numbers of one run, and its verdict.
@@ -33,7 +33,7 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
     let node = typed::<A>(node);
     let gauges =
         Gauges { meter: A::meter(&node), watch: watch::<A>(), messages: 0, bytes: bytes.then_some(0) };
-    let gauges = RefCell::new(gauges);
+    let (properties, gauges) = (Properties::of::<A>(&node), RefCell::new(gauges));
     let outcome = simulation::<A>(config, node, &gauges)?.run();
     let Gauges { meter, messages, bytes, .. } = gauges.into_inner();
     let (mut readings, mut waits) = (Readings::default(), Vec::new());
@@ -45,7 +45,8 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
             waits.push(at.0 - call.called.0);
         }
     }
-    Ok(Sample { ended: Ended::of::<A>(&outcome), waits, messages, bytes: bytes.unwrap_or(0), readings })
+    let (ended, _) = Ended::of::<A>(config, &properties, &outcome, &|_| None);
+    Ok(Sample { ended, waits, messages, bytes: bytes.unwrap_or(0), readings })
 }
 
 struct Gauges<N: Node> {

@@ -51,15 +51,21 @@ pub fn explored<A: Simulated>(
 ) -> Result<Option<String>, String> {
     let calls = scripts.iter().map(Vec::len).sum();
     let budget = checked_budget(budget, calls)?;
+    let (whole, unchecked) = (budget, std::cell::RefCell::new(Vec::new()));
     let search = |budget: Budget, engine: Engine, states: u64| {
         let scope = scope::<A>(budget, scripts.clone());
         let limits = Limits { states: Some(states), ..Limits::default() };
         let cluster = cluster::<A, ()>(scope.clone());
-        let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true)
+        let skipped = &mut Default::default();
+        let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true, skipped)
             .map_err(|error| format!("{}: {error}", A::NAME))?;
         if let Some(found) = &checked.counterexample {
             let found = counterexample_of::<A>(&scope, found).0;
             return Err(report(subject::<A>(), &found, None, None, test, None));
+        }
+        if checked.is_exhausted && budget == whole {
+            let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
+            unchecked.replace(skipped.not_checked().into_iter().map(note).collect());
         }
         let is_answered = checked.sometimes.iter().any(|about| about.name == "a call returned" && about.did);
         Ok(Searched { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
@@ -71,7 +77,7 @@ pub fn explored<A: Simulated>(
              does somebody have to be elected first? Then allow for timers: timers=2"
         ));
     }
-    Ok(note)
+    Ok(note.into_iter().chain(unchecked.take()).reduce(|notes, note| notes + "\n" + &note))
 }
 
 /// Returns the cluster of a test: three nodes, or the least that the algorithm needs.

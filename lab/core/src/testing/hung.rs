@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     Subject, context, step_log,
-    sweep::{self, Options, Progress, Swept, tally::Violated},
+    sweep::{self, Options, Progress, Swept, coverage::Coverage, tally::Violated},
 };
 
 /// How often somebody looks whether a seed has ended. A process that was stopped meanwhile misses one look, and not all.
@@ -45,13 +45,18 @@ impl Progress for Beat {
 ///
 /// # Errors
 /// The seed whose run does not end.
-pub(super) fn sweep(subject: &'static Subject, options: Options, look: Duration) -> Result<Swept, u64> {
+pub(super) fn sweep(
+    subject: &'static Subject,
+    options: Options,
+    look: Duration,
+) -> Result<(Swept, Coverage), u64> {
     let (beat, beats) = mpsc::channel();
     let mut seed = options.seeds.from;
     // A panic is told under the name of the test.
     let name = thread::current().name().unwrap_or("main").to_owned();
     let (subscriber, context) = (step_log::subscriber(), context::current());
-    let sweep = move || sweep::sweep(subject, &options, &AtomicBool::new(false), &mut Beat(beat));
+    let sweep =
+        move || sweep::sweep_with_coverage(subject, &options, &AtomicBool::new(false), &mut Beat(beat));
     let sweeping = thread::Builder::new()
         .name(name)
         .spawn(move || with_default(&subscriber, || context::with(context, sweep)))

@@ -110,7 +110,7 @@ impl Kept {
 pub(super) fn keep(subject: &Subject, found: &Counterexample, path: &Path) -> io::Result<()> {
     fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
     fs::write(film_beside(path), found.film(subject))?;
-    fs::write(path, found.text(subject))
+    fs::write(path, found.recording(subject))
 }
 
 pub(super) fn film_beside(path: &Path) -> PathBuf {

@@ -1,18 +1,15 @@
 //! A measurement as a test. It returns numbers only of runs in which every property holds.
 use std::{ops::Range, sync::atomic::AtomicBool};
 
-use synod_simulator::{Config, Override};
+use synod_simulator::Override;
 
 use crate::{
     Subject, Usual,
     measure::{Over, Plan, Table, table},
     node_knobs,
-    run::{configure, spread_calls},
+    settings::Settings,
     sweep::plan::Seeds,
 };
-
-/// The settings that have options of their own on the command line. The time between calls depends on them.
-const SIZES: [&str; 3] = ["clients", "operations", "safety"];
 
 pub(super) fn measured(
     subject: &Subject,
@@ -30,18 +27,11 @@ pub(super) fn measured(
     let plan = Plan { over, seeds, bytes: true, keeps_violated: false, jobs: None };
     let setting = &plan.over.setting;
     let configured = |value: &str, seed| {
-        let set =
+        let mut settings = Settings::new(Usual::default());
+        settings.faults = Some(Vec::new());
+        settings.set =
             node_knobs::named(subject, set.iter().cloned().chain([(setting.clone(), value.to_owned())]));
-        let Usual { nodes, clients, operations, sim_time: safety, .. } = Usual::default();
-        let mut config = Config { nodes, clients, operations, safety, ..Config::new(seed).with_faults(&[]) };
-        for (name, value) in set.iter().filter(|(name, _)| SIZES.contains(&name.as_str())) {
-            config.set_knob(name, value).map_err(|error| error.to_string())?;
-        }
-        config.check().map_err(|error| error.to_string())?;
-        spread_calls(&mut config);
-        let node = configure(subject, &mut config, &set)?;
-        subject.liars.plan(&mut config, false);
-        Ok((config, node))
+        settings.resolve(subject, seed)
     };
     let table = table(subject, &plan, &configured, &AtomicBool::new(false), &mut || {})?;
     for row in &table.rows {

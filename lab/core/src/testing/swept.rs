@@ -141,7 +141,7 @@ impl Sweep {
         let subject = self.subject;
         let options =
             Options { keep_going: self.keep_going, ..Options::new(subject, Seeds { from: start, to: end }) };
-        let Swept { tally, refused } = match hung::sweep(subject, options.clone(), self.look) {
+        let (Swept { tally, refused }, coverage) = match hung::sweep(subject, options.clone(), self.look) {
             Ok(swept) => swept,
             Err(seed) => return Err(self.hangs(seed, &options)),
         };
@@ -160,6 +160,9 @@ impl Sweep {
         }
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
+        }
+        for warning in coverage.warnings(tally.runs) {
+            say(&format!("warning: {}: {warning}", self.test.name));
         }
         let can_spare = |nodes: u32| {
             let tolerance = (subject.tolerance)(&Default::default(), nodes);
@@ -247,7 +250,7 @@ impl Sweep {
     fn is_repeatable(&self, seed: u64) -> Result<(), String> {
         let _muted = step_log::mute();
         let options = Options::new(self.subject, Seeds { from: seed, to: u64::saturating_add(seed, 1) });
-        let Ok(Swept { tally, .. }) = hung::sweep(self.subject, options.clone(), self.look) else {
+        let Ok((Swept { tally, .. }, _)) = hung::sweep(self.subject, options.clone(), self.look) else {
             return Err(self.hangs(seed, &options));
         };
         if tally.violated.first().is_none_or(|violated| violated.property != DETERMINISM) {

@@ -6,10 +6,11 @@ use std::{
 
 use clap::Args;
 use serde_json::json;
+use synod_protocol::verdicts::{self, Verdicts};
 
 use super::{Error, ProgramArgs};
 use crate::{
-    Verdict,
+    Test, Verdict,
     check::{Bounds, Budget, Checked},
     files,
 };
@@ -94,7 +95,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     let checked = test.check(bounds, Some(&log), &|counts| progress(&format!("{} states", counts.unique)));
     progress("");
 
-    let verdict = checked.verdict();
+    let (verdict, properties) = (checked.verdict(), properties(&test, &checked));
     let log = if verdict == Verdict::Broken { files::last_lines(&log) } else { Vec::new() };
     if args.json {
         let Checked { counts, steps, problem, path, ending, warnings } = checked;
@@ -102,6 +103,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
             "workload": workload,
             "verdict": format!("{verdict:?}").to_lowercase(),
             "reason": problem.map(|(_, why)| why),
+            "properties": properties,
             "states": counts.unique,
             "transitions": counts.generated.saturating_sub(1),
             "depth": counts.depth,
@@ -117,9 +119,28 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
             "{workload}: nodes {nodes}, requests {requests}, timers {timers}, losses {losses}, duplicates {duplicates}, \
              crashes {crashes}"
         );
+        if !properties.holding().is_empty() {
+            println!("checked: {}", properties.holding().join(", "));
+        }
         print(&checked, &log);
     }
     Ok(verdict)
+}
+
+/// A search ends at its first problem, which leaves the other properties unchecked.
+fn properties(test: &Test, checked: &Checked) -> Verdicts {
+    let Some((verdict, why)) = &checked.problem else {
+        return test.all_properties(&verdicts::Verdict::Holds);
+    };
+    let why = why.lines().next().unwrap_or_default();
+    if *verdict != Verdict::Invalid {
+        return test.all_properties(&verdicts::Verdict::NotChecked(why.to_owned()));
+    }
+    let mut all =
+        test.all_properties(&verdicts::Verdict::NotChecked("the search ended at a violation".to_owned()));
+    let kind = why.split_once(": ").map_or(why, |(kind, _)| kind);
+    all.set(&test.property_of(kind), verdicts::Verdict::Violated(why.to_owned()));
+    all
 }
 
 fn print(Checked { counts, steps, problem, path, ending, warnings }: &Checked, log: &[String]) {

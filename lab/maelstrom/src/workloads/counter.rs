@@ -14,6 +14,10 @@ impl Workload for Counter {
         if self.least == 0 { "g-counter" } else { "pn-counter" }
     }
 
+    fn properties(&self) -> Vec<String> {
+        vec!["Final Reads Give the Sum".into()]
+    }
+
     fn requests(&self, _: &Test) -> Requests {
         let least = self.least;
         Box::new(move |random| match random.below(2) {

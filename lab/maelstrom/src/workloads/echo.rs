@@ -11,6 +11,10 @@ impl Workload for Echo {
         "echo"
     }
 
+    fn properties(&self) -> Vec<String> {
+        vec!["Echo Returns the Payload".into()]
+    }
+
     fn requests(&self, _: &Test) -> Requests {
         Box::new(|random| json!({"type": "echo", "echo": format!("payload {}", random.below(1000))}))
     }

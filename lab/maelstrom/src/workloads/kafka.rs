@@ -20,6 +20,10 @@ impl Workload for Kafka {
         "kafka"
     }
 
+    fn properties(&self) -> Vec<String> {
+        vec!["Logs Keep Their Messages in Order".into()]
+    }
+
     fn requests(&self, _: &Test) -> Requests {
         let mut keys = Keys::new(self.0.key_count.unwrap_or(10), self.0.max_writes_per_key);
         Box::new(move |random| {

@@ -16,6 +16,10 @@ impl Workload for LinKv {
         "lin-kv"
     }
 
+    fn properties(&self) -> Vec<String> {
+        vec!["Linearizability".into()]
+    }
+
     fn requests(&self, test: &Test) -> Requests {
         let count = self.0.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
         let mut keys = Keys::new(count, CALLS_PER_KEY);

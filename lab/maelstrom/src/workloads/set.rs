@@ -34,6 +34,10 @@ impl Workload for Set {
         self.name
     }
 
+    fn properties(&self) -> Vec<String> {
+        vec!["No Value Is Lost".into()]
+    }
+
     fn setup(&self, test: &Test) -> Option<Value> {
         (self.name == "broadcast")
             .then(|| json!({"type": "topology", "topology": test.topology.of(&test.nodes)}))

@@ -20,6 +20,10 @@ impl Workload for Txn {
         if self.has_lists { "txn-list-append" } else { "txn-rw-register" }
     }
 
+    fn properties(&self) -> Vec<String> {
+        self.options.models.iter().map(ToString::to_string).collect()
+    }
+
     fn requests(&self, _: &Test) -> Requests {
         let Options { key_count, max_writes_per_key, max_txn_length, .. } = self.options;
         let mut keys = Keys::new(key_count.unwrap_or(10), max_writes_per_key);

@@ -14,6 +14,10 @@ impl Workload for UniqueIds {
         "unique-ids"
     }
 
+    fn properties(&self) -> Vec<String> {
+        vec!["Unique Ids".into()]
+    }
+
     fn requests(&self, _: &Test) -> Requests {
         Box::new(|_| json!({"type": "generate"}))
     }

@@ -365,3 +365,26 @@ fn a_database_that_stores_nothing_is_not_valid() {
     unknown(&judged, "no transaction read what another one wrote");
     assert_eq!(judged.findings.doubts[0].kind, "own write unseen");
 }
+
+#[test]
+fn each_property_has_a_verdict_of_its_own() {
+    let test = test(Name::Echo, 1);
+    let verdicts = |judged: synod_lab_maelstrom::Judged| {
+        let all = serde_json::to_value(judged.verdicts(&test)).expect("verdicts are JSON");
+        let line = |it: &Value| format!("{} {}", it["property"], it["verdict"]).replace('"', "");
+        all.as_array().into_iter().flatten().map(line).collect::<Vec<_>>().join(", ")
+    };
+    assert_eq!(
+        verdicts(run(&test, |node| node.reply(json!({"echo": "hello"})))),
+        "Well-Formed Replies holds, Echo Returns the Payload violated, Every Request Is Answered holds"
+    );
+    // The workload's checker does not run after a malformed reply.
+    assert_eq!(
+        verdicts(run(&test, |node| node.reply(json!({})))),
+        "Well-Formed Replies violated, Echo Returns the Payload not-checked, Every Request Is Answered holds"
+    );
+    assert_eq!(
+        verdicts(run(&test, |_| {})),
+        "Well-Formed Replies not-checked, Echo Returns the Payload not-checked, Every Request Is Answered violated"
+    );
+}

@@ -82,6 +82,13 @@ impl Observer<ShardedNode> for Watch {
         let Place::Node(id) = step.place else { return Ok(()) };
         nodes.get(id).map_or(Ok(()), |node| self.stepped(node, matches!(step.what, What::Booted { .. })))
     }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        let (group, _) = self.groups.iter().find(|(_, latest)| latest.holdings.is_none())?;
+        [NOT_LOST, AS_CONFIGURED]
+            .contains(&property)
+            .then(|| format!("no server of {group} showed the group's state"))
+    }
 }
 
 const FINISHED: &str = "a change is finished";

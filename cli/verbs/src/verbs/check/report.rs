@@ -7,9 +7,12 @@ use synod_lab_core::{
     again::{program, word},
     counterexample::MOST_ROWS,
     explore::{Exploration, Found, Listed},
+    protocol::verdicts::{Verdict, Verdicts},
     styles::{BAD, GOOD, UNSURE, count},
+    verdict::LIVENESS,
 };
 use synod_model_check::{ASSERTION, Counts, Engine};
+use synod_simulator::Config;
 
 use crate::{exit::Exit, verbs::grouped};
 
@@ -50,6 +53,21 @@ impl Report {
         }
     }
 
+    /// Returns the properties of the algorithm's runs that this scope leaves out.
+    fn left_to_sweeps(&self, subject: &Subject) -> Vec<&'static str> {
+        let node = (subject.node)(&Config { nodes: self.exploration.nodes, ..Config::new(0) });
+        let (all, verdicts) = ((subject.properties)(&node), self.exploration.verdicts());
+        all.into_iter().chain([LIVENESS]).filter(|name| verdicts.get(name).is_none()).collect()
+    }
+
+    fn verdicts(&self, subject: &Subject) -> Verdicts {
+        let mut verdicts = self.exploration.verdicts();
+        for name in self.left_to_sweeps(subject) {
+            verdicts.set(name, Verdict::NotChecked("this scope does not check it; sweeps do".to_owned()));
+        }
+        verdicts
+    }
+
     /// How fast it was. That is printed on stderr, because it is different each time.
     pub(super) fn pace(&self) -> String {
         let seconds = self.elapsed.as_secs_f64().max(1e-9);
@@ -82,6 +100,7 @@ impl Report {
             .iter()
             .map(|name| if *name == ASSERTION { "no assertion of a node fails" } else { name });
         lines.push(format!("  always     {}", always.collect::<Vec<_>>().join(" · ")));
+        lines.push(format!("  unchecked  {} (sweeps check these)", self.left_to_sweeps(subject).join(" · ")));
         let names = |did: bool| {
             let those =
                 explored.sometimes.iter().filter(|about| about.did == did).map(|about| match about.depth {
@@ -108,7 +127,13 @@ impl Report {
         match &self.exploration.found {
             Some(found) => self.tell(subject, found, &mut lines),
             None if self.is_exhausted() => {
-                lines.push(format!("{GOOD}✓ holds{GOOD:#} in every state within these bounds"));
+                let verdicts = explored.verdicts();
+                let skipped = verdicts.not_checked();
+                for (names, reason) in &skipped {
+                    lines.push(format!("{UNSURE}? not checked{UNSURE:#}: {names}: {reason}"));
+                }
+                let holds = if skipped.is_empty() { "holds" } else { "the rest holds" };
+                lines.push(format!("{GOOD}✓ {holds}{GOOD:#} in every state within these bounds"));
                 if let Some(Listed { name, about, .. }) = &self.next {
                     lines.push(format!(
                         "  next       {} check {} --scope {name} ({about})",
@@ -156,7 +181,7 @@ impl Report {
     }
 
     /// The report for programs.
-    pub(super) fn json(&self) -> Value {
+    pub(super) fn json(&self, subject: &Subject) -> Value {
         let explored = &self.exploration;
         let sometimes = explored
             .sometimes
@@ -180,6 +205,7 @@ impl Report {
             "depth": explored.counts.depth,
             "exhausted": self.is_exhausted(),
             "always": explored.always,
+            "properties": self.verdicts(subject),
             "sometimes": sometimes.collect::<Vec<_>>(),
             "violation": explored.found.as_ref().map(|found| json!({
                 "property": found.counterexample.violation.property,

@@ -5,7 +5,7 @@ use anstream::eprintln;
 use anyhow::anyhow;
 use synod_lab_core::measure::{Plan, over_time};
 
-use super::{keep_columns, report_failures, run_args, write};
+use super::{first_seeds, keep_columns, report_failures, run_args, write};
 use crate::{
     args::{MeasureArgs, TableFormat},
     exit::Exit,
@@ -15,7 +15,8 @@ use crate::{
 
 pub(super) fn measure(args: &MeasureArgs, plan: &Plan, format: TableFormat) -> Result<Exit, Failure> {
     let (entry, first) = (args.algorithm, Options::new(&run_args(args), args.seeds.from)?);
-    first.warn(&first.configured()?.0);
+    let seeds = first_seeds(args);
+    first.warn(&first.configured()?.0, &first.without_effect(&seeds), seeds.len());
     let options = |seed| {
         let mut options = first.clone();
         options.seed = seed;

@@ -124,7 +124,9 @@ function show(state) {
   $('came-of-it').textContent = told;
   instead(scene.missing);
   const names = violation && !held.includes(violation.property) ? [...held, violation.property] : held;
-  $('lights').replaceChildren(...names.map((name) => light(name, violation, last)));
+  const skipped = state.not_checked.map(([properties, reason]) => element('li', `? ${properties}: not checked: ${reason}`));
+  const differs = state.differs ? [element('li', `! ${state.differs}`)] : [];
+  $('lights').replaceChildren(...differs, ...names.map((name) => light(name, violation, last)), ...skipped);
   $('count').textContent = actions.length ? `${actions.length} actions; the last: ${actions.at(-1)}` : 'nothing has happened yet';
   $('back').disabled = !state.can_go_back;
   const all = Array.from({ length: nodes }, (_, place) => place + 1);

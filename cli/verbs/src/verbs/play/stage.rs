@@ -8,7 +8,7 @@ use synod_lab_core::{
     counterexample::{actions::Line, nothing},
     stage::{GoOn, Missing, Scene, in_words, typed_request},
 };
-use synod_protocol::{ClientId, NodeId};
+use synod_protocol::{ClientId, NodeId, verdicts::Verdicts};
 use synod_telemetry::trace_file::TraceFileError;
 
 use super::{lines, steps};
@@ -69,6 +69,8 @@ pub(super) struct Stage {
     trace: Vec<u8>,
     /// A sentence for the person about the last order, such as why it was refused; may be empty.
     told: String,
+    /// Says where this program differs from the recording that it was given. The page keeps showing that.
+    differs: Option<String>,
 }
 
 impl Stage {
@@ -78,12 +80,21 @@ impl Stage {
             .collect();
         let mut trace = Vec::new();
         let (scene, _) = (subject.stage)(&played, &GoOn::default(), &mut trace);
-        Stage { subject, played, cuts: Vec::new(), before, scene, trace, told: String::new() }
+        Stage { subject, played, cuts: Vec::new(), before, scene, trace, told: String::new(), differs: None }
     }
 
     /// Sets the sentence that the page shows until the user gives the first order.
     pub(super) fn telling(self, told: String) -> Stage {
         Stage { told, ..self }
+    }
+
+    pub(super) fn differing(self, differs: Option<String>) -> Stage {
+        Stage { differs, ..self }
+    }
+
+    /// Returns the verdicts on the actions so far. No liveness phase follows them, whatever the file that was opened violates.
+    fn lights(&self) -> Verdicts {
+        Counterexample { violation: nothing(""), ..self.played.clone() }.lights(self.subject)
     }
 
     pub(super) fn get(&self, path: &str) -> Answer {
@@ -95,7 +106,9 @@ impl Stage {
             "state" => self.state(),
             "alive" => Answer::of("text/plain; charset=utf-8", "yes"),
             "film" => self.film(),
-            "replay.jsonl" => Answer::of("application/jsonl; charset=utf-8", self.told().text(self.subject)),
+            "replay.jsonl" => {
+                Answer::of("application/jsonl; charset=utf-8", self.told().recording(self.subject))
+            }
             "test.rs" => Answer::of("text/plain; charset=utf-8", self.told().rust_test(self.subject, None)),
             _ => Answer::refused(404, "there is no such page"),
         }
@@ -108,14 +121,16 @@ impl Stage {
     }
 
     fn state(&self) -> Answer {
-        let film = self.recorded().ok();
+        let (film, lights) = (self.recorded().ok(), self.lights());
         let state = json!({
             "algorithm": self.subject.name,
             "nodes": self.played.places(),
             "actions": self.played.actions().iter().map(|line| in_words(self.subject, line)).collect::<Vec<_>>(),
             "last_step": film.as_ref().and_then(Film::last_step),
             "roles": film.map(|film| film.roles()).unwrap_or_default(),
-            "held": (self.subject.properties)(&self.played.node),
+            "held": lights.holding(),
+            "not_checked": lights.not_checked(),
+            "differs": self.differs,
             "scene": self.scene,
             "told": self.told,
             "cut_off": self.who_is_cut_off(),
@@ -131,7 +146,7 @@ impl Stage {
 
     fn film(&self) -> Answer {
         let film = match self.recorded() {
-            Ok(film) => film.held_to((self.subject.properties)(&self.played.node)),
+            Ok(film) => film.with_verdicts(&self.lights()),
             Err(error) => return Answer::refused(500, &error.to_string()),
         };
         let film = match &self.scene.violation {

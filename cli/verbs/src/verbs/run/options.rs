@@ -1,152 +1,119 @@
 //! Turns the command line into the configuration of a run.
-use std::{path::PathBuf, time::Duration};
+use std::path::PathBuf;
 
 use anstream::eprintln;
+use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_lab_core::{
     Entry, Usual, again,
-    draw::{Overrides, draw},
-    node_knobs, run,
+    draw::{Overrides, try_draw},
+    node_knobs,
+    settings::{self, Settings},
 };
 use synod_simulator::{Config, Fault, Override, Scenario};
 
 use super::warn_of_idle_damage;
 use crate::{args::RunArgs, failure::Failure, verbs::read_scenario};
 
-/// The options of a run, with defaults for those that were not given.
+/// The settings that also have a flag.
+const FLAGS: [(&str, &str); 4] =
+    [("nodes", "--nodes"), ("clients", "--clients"), ("operations", "--ops"), ("safety", "--sim-time")];
+
+/// The options of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(super) entry: &'static Entry,
     pub(crate) seed: u64,
     /// `None`: all faults that the algorithm is made for, or those of the scenario.
-    pub(super) faults: Option<Vec<Fault>>,
+    faults: Option<Vec<Fault>>,
     /// The seed draws the whole run, as in a sweep.
-    pub(super) swarm: bool,
-    /// The defaults are those of the algorithm's lecture.
-    pub(super) lecture: bool,
+    swarm: bool,
+    /// The defaults of the algorithm's lecture, if the run is one.
+    pub(super) lecture: Option<Usual>,
     /// The path of the scenario, and the scenario.
-    pub(super) scenario: Option<(PathBuf, Scenario)>,
-    /// Knobs that are set after all others.
-    pub(super) set: Vec<Override>,
-    pub(super) nodes: u32,
-    pub(super) clients: u32,
-    pub(super) operations: u64,
-    pub(super) sim_time: Duration,
-    /// Defaults for everything that is not given on the command line.
-    pub(super) usual: Usual,
+    scenario: Option<(PathBuf, Scenario)>,
+    /// All settings of the command line. A flag is only another way to write one.
+    set: Vec<Override>,
+    /// How many of them, from the first one on, were written as [`FLAGS`].
+    flags: usize,
 }
 
 impl Options {
     pub(crate) fn new(args: &RunArgs, seed: u64) -> Result<Options, Failure> {
         let entry = args.algorithm;
-        let usual = match args.lecture {
-            true => entry.lecture().map_err(|error| {
-                Failure::usage(anyhow::anyhow!(
-                    "--lecture: `Simulated::LECTURE` of {}: {error}",
-                    entry.name()
-                ))
-            })?,
-            false => usual(args),
-        };
-        let nodes = args.nodes.unwrap_or(usual.nodes);
+        let lecture = args.lecture.then(|| entry.lecture()).transpose().map_err(|error| {
+            Failure::usage(anyhow!("--lecture: `Simulated::LECTURE` of {}: {error}", entry.name()))
+        })?;
         let scenario = match &args.scenario {
             Some(file) => Some((file.clone(), read_scenario(entry, file)?)),
             None => None,
         };
-        // A scenario sets knobs of its own, and a swarm draws them. Options of the command line replace those.
-        let has_others = scenario.is_some() || args.swarm || args.lecture;
-        let over = |name: &str, value: Option<String>| {
-            value.filter(|_| has_others).map(|value| (name.to_owned(), value))
-        };
-        let said = [
-            over("nodes", args.nodes.map(|nodes| nodes.to_string())),
-            over("clients", args.clients.map(|clients| clients.to_string())),
-            over("operations", args.ops.map(|operations| operations.to_string())),
-            over("safety", args.sim_time.map(again::span)),
+        let values = [
+            args.nodes.map(|nodes| nodes.to_string()),
+            args.clients.map(|clients| clients.to_string()),
+            args.ops.map(|operations| operations.to_string()),
+            args.sim_time.map(again::span),
         ];
-        let set = said
-            .into_iter()
-            .flatten()
-            .chain(args.liars.knobs())
-            .chain(args.set.iter().map(|turned| turned.0.clone()));
-        Ok(Options {
-            entry,
-            seed,
-            faults: args.faults.clone().map(|faults| faults.0),
-            swarm: args.swarm,
-            lecture: args.lecture,
-            scenario,
-            set: node_knobs::named(&entry.subject, set),
-            nodes,
-            clients: args.clients.unwrap_or(usual.clients),
-            operations: args.ops.unwrap_or(usual.operations),
-            sim_time: args.sim_time.unwrap_or(usual.sim_time),
-            usual,
-        })
-    }
-
-    /// The scenario of a file. Without one, and without a list of faults, it is the algorithm's usual one.
-    fn scenario(&self) -> Option<&Scenario> {
-        let usual = self.usual.scenario.as_ref().filter(|_| self.faults.is_none());
-        self.scenario.as_ref().map(|(_, scenario)| scenario).or(usual)
+        let flags = values.iter().flatten().count();
+        let set =
+            FLAGS.iter().zip(values).filter_map(|((name, _), value)| Some(((*name).to_owned(), value?)));
+        let set = set.chain(args.liars.knobs()).chain(args.set.iter().map(|turned| turned.0.clone()));
+        let (faults, set) =
+            (args.faults.clone().map(|faults| faults.0), node_knobs::named(&entry.subject, set));
+        Ok(Options { entry, seed, faults, swarm: args.swarm, lecture, scenario, set, flags })
     }
 
     /// The configuration of the simulator and of each node.
     ///
     /// # Errors
-    /// A knob makes no sense, or the algorithm needs more nodes.
+    /// A setting is invalid, or the algorithm needs more nodes.
     pub(crate) fn configured(&self) -> Result<(Config, Json), Failure> {
+        self.resolve(self.scenario(), &self.set, self.seed).map_err(|why| Failure::usage(anyhow!(why)))
+    }
+
+    fn scenario(&self) -> Option<&Scenario> {
+        self.scenario.as_ref().map(|(_, scenario)| scenario)
+    }
+
+    fn resolve(
+        &self,
+        scenario: Option<&Scenario>,
+        set: &[Override],
+        seed: u64,
+    ) -> Result<(Config, Json), String> {
         let subject = &self.entry.subject;
         if self.swarm {
-            let of_simulator: Vec<Override> =
-                self.set.iter().filter(|turned| !node_knobs::is_of_nodes(turned)).cloned().collect();
             let faults = self.faults.as_deref().unwrap_or(subject.faults);
-            let config = draw(subject, self.seed, faults, &Overrides { scenario: None, set: of_simulator });
-            has_enough_nodes(self.entry, &config)?;
-            (subject.check_load)(&config.workload()).map_err(Failure::usage)?;
-            let node = (subject.drawn_node)(&config);
-            let node = node_knobs::turned_from(subject, node, config.nodes, &self.set);
-            return Ok((config, node.map_err(|why| Failure::usage(anyhow::anyhow!(why)))?));
+            return try_draw(subject, seed, faults, &Overrides { scenario: None, set: set.to_vec() });
         }
-        let mut config = self.plain();
-        let node = run::configure(subject, &mut config, &self.set)
-            .map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
-        if self.lecture {
-            // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
-            config.tolerance.needed = Some(config.nodes);
-        }
-        subject.liars.plan(&mut config, false);
-        Ok((config, node))
+        let mut settings = Settings::new(self.lecture.clone().unwrap_or_else(|| self.usual(set)));
+        (settings.faults, settings.scenario) = (self.faults.clone(), scenario.cloned());
+        (settings.set, settings.is_lecture) = (set.to_vec(), self.lecture.is_some());
+        settings.resolve(subject, seed)
     }
 
-    fn plain(&self) -> Config {
-        let faults = match (&self.faults, self.scenario()) {
-            (Some(faults), _) => &faults[..],
-            (None, Some(_)) => &[],
-            (None, None) => self.entry.subject.faults,
-        };
-        let mut config = Config::new(self.seed).with_faults(faults);
-        (config.operations, config.safety) = (self.operations, self.sim_time);
-        (config.nodes, config.clients) = (self.nodes, self.clients);
-        if self.lecture {
-            config.liveness.operations = 2;
-        }
-        run::spread_calls(&mut config);
-        let Some(scenario) = self.scenario() else { return config };
-        if self.scenario.is_some() {
-            // The moments of a scenario are shares of the time. So the faults end with the time and not with the calls, unless the
-            // number of calls was given.
-            config.operations = u64::MAX;
-        }
-        // The scenario's knobs replace those that were computed above.
-        config.with_scenario(scenario.clone())
+    /// The defaults of a run. An algorithm's own defaults are made for its own faults and its own number of nodes. With others, the
+    /// defaults are the common ones, a minute of faults, but the cluster does not shrink.
+    fn usual(&self, set: &[Override]) -> Usual {
+        let (own, common) = ((self.entry.usual)(), Usual::default());
+        let nodes = set.iter().rfind(|(name, _)| name == "nodes").map(|(_, nodes)| nodes.trim().parse());
+        let is_own =
+            self.faults.is_none() && self.scenario.is_none() && nodes.is_none_or(|it| it == Ok(own.nodes));
+        if is_own { own } else { Usual { nodes: own.nodes.max(common.nodes), ..common } }
     }
 
-    /// Warns of settings that have another effect than one may expect.
-    pub(crate) fn warn(&self, config: &Config) {
-        let (name, nodes) = (self.entry.name(), self.nodes);
-        let tolerance = (self.entry.subject.tolerance)(&config.workload(), nodes);
-        if !self.swarm && nodes.is_multiple_of(2) && tolerance.needed.is_none() {
+    /// Returns the settings that change nothing in any of these seeds.
+    pub(crate) fn without_effect(&self, seeds: &[u64]) -> Vec<Override> {
+        let configure = |scenario: Option<&_>, set: &[_], seed| self.resolve(scenario, set, seed).ok();
+        settings::without_effect(&self.entry.subject, (self.scenario(), &self.set), seeds, &configure)
+    }
+
+    /// Warns of settings that have another effect than one may expect. `idle` has those that have none in this number of seeds.
+    pub(crate) fn warn(&self, config: &Config, idle: &[Override], seeds: usize) {
+        let (subject, name, nodes) = (&self.entry.subject, self.entry.name(), config.nodes);
+        let is_given = |wanted: &str| self.set.iter().any(|(name, _)| name == wanted);
+        let tolerance = (subject.tolerance)(&config.workload(), nodes);
+        if is_given("nodes") && nodes.is_multiple_of(2) && tolerance.needed.is_none() && !self.swarm {
             eprintln!(
                 "warning: --nodes {nodes}: with an even number, {} crashes stop the cluster, no more than {} nodes would stand",
                 nodes / 2,
@@ -160,13 +127,22 @@ impl Options {
             );
         }
         warn_of_idle_damage(name, config, &|fault| {
-            let knob = format!("nemesis.{}", fault.name());
-            self.faults.is_some() || self.scenario.is_some() || self.set.iter().any(|(set, _)| *set == knob)
+            self.faults.is_some() || self.scenario.is_some() || is_given(&format!("nemesis.{}", fault.name()))
         });
+        warn_of_settings(config, &self.set, idle, seeds);
     }
 
-    /// The command that repeats this run.
+    /// The command that repeats this run. It leaves out the flags without which the run is the same.
     pub(crate) fn command(&self) -> String {
+        let (mut short, run) = (self.clone(), self.configured().ok());
+        let is_the_same = |shorter: &Options| shorter.configured().ok() == run;
+        for place in (0..self.flags).rev() {
+            let mut shorter = Options { flags: short.flags - 1, ..short.clone() };
+            shorter.set.remove(place);
+            short = if is_the_same(&shorter) { shorter } else { short };
+        }
+        let shorter = Options { faults: None, ..short.clone() };
+        let Options { faults, set, flags, .. } = if is_the_same(&shorter) { shorter } else { short };
         let mut command = format!("{} run {} --seed {}", again::program(), self.entry.name(), self.seed);
         if let Some((file, _)) = &self.scenario {
             command += &format!(" --scenario {}", again::word(&file.display().to_string()));
@@ -174,52 +150,29 @@ impl Options {
         if self.swarm {
             command += " --swarm";
         }
-        if self.lecture {
+        if self.lecture.is_some() {
             command += " --lecture";
         }
-        // Without a list of faults, the algorithm's own run may follow a scenario.
-        let own = (self.entry.usual)();
-        let size = |usual: &Usual| (usual.nodes, usual.clients, usual.operations, usual.sim_time);
-        // `--faults` and `--nodes` also choose between the algorithm's own defaults and the common ones.
-        let has_own_size = self.lecture || self.swarm || size(&own) == size(&self.usual);
-        let is_default = self.scenario.is_none() && own.scenario.is_none() && has_own_size;
-        if let Some(faults) = &self.faults
-            && !(is_default && self.entry.subject.faults == &faults[..])
-        {
-            command += &again::faults(faults);
+        command.extend(faults.map(|faults| again::faults(&faults)));
+        for (name, value) in &set[..flags] {
+            command.extend(
+                FLAGS.iter().find(|(known, _)| known == name).map(|(_, flag)| format!(" {flag} {value}")),
+            );
         }
-        let Usual { nodes, clients, operations, sim_time, .. } = &self.usual;
-        let is_by_nodes = !has_own_size && self.faults.is_none() && self.scenario.is_none();
-        let nodes =
-            if is_by_nodes && self.set.iter().all(|(name, _)| name != "nodes") { &own.nodes } else { nodes };
-        let flags = [
-            ("--nodes", "nodes", self.nodes.to_string(), nodes.to_string()),
-            ("--clients", "clients", self.clients.to_string(), clients.to_string()),
-            ("--ops", "operations", self.operations.to_string(), operations.to_string()),
-            ("--sim-time", "safety", again::span(self.sim_time), again::span(*sim_time)),
-        ];
-        let mut set = self.set.clone();
-        for (flag, knob, value, _) in flags.into_iter().filter(|(_, _, value, usual)| value != usual) {
-            command += &format!(" {flag} {value}");
-            // With a scenario or a swarm, a flag replaces a knob that those have set.
-            let has_others = self.scenario.is_some() || self.swarm || self.lecture;
-            set.retain(|turned| !has_others || *turned != (knob.to_owned(), value.clone()));
-        }
-        command + &again::knobs(&set)
+        command + &again::knobs(&set[flags..])
     }
 }
 
-/// The defaults of a run. An algorithm may have a scenario of its own, for a cluster of one size. With `--faults` or `--nodes` the
-/// defaults are those of all other algorithms: a minute of faults.
-fn usual(args: &RunArgs) -> Usual {
-    let own = (args.algorithm.usual)();
-    let asks_for_faults = args.faults.is_some() || args.scenario.is_some() || args.swarm;
-    let asks_for_size = args.nodes.is_some_and(|nodes| nodes != own.nodes)
-        || args.set.iter().any(|turned| turned.0.0 == "nodes");
-    if asks_for_faults || asks_for_size { Usual::default() } else { own }
-}
-
-/// Refuses a cluster that is too small for the algorithm, which knobs and scenarios can ask for.
-pub(crate) fn has_enough_nodes(entry: &Entry, config: &Config) -> Result<(), Failure> {
-    run::has_enough_nodes(&entry.subject, config).map_err(|why| Failure::usage(anyhow::anyhow!(why)))
+/// Prints the warnings that all subcommands share. `idle` has the settings that changed nothing in this number of seeds.
+pub(crate) fn warn_of_settings(config: &Config, set: &[Override], idle: &[Override], seeds: usize) {
+    settings::warnings(config, set).iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let runs = match seeds {
+        1 => "the run is".to_owned(),
+        seeds => format!("the first {seeds} seeds are"),
+    };
+    for (name, value) in idle {
+        eprintln!(
+            "warning: {name}={value} has no effect: {runs} the same without it; it may need a fault, another setting or a longer run"
+        );
+    }
 }

@@ -11,7 +11,12 @@ use synod_lab_core::{
 };
 use synod_simulator::{Config, Counts, Fault, Liveness};
 
-use super::{export::Exported, options::Options, rules};
+use super::{
+    export::Exported,
+    options::Options,
+    rules,
+    verdicts::{self, Line},
+};
 use crate::{
     exit::Exit,
     verbs::{beyond, grouped},
@@ -36,9 +41,6 @@ pub(super) struct Written {
     pub(super) bytes: u64,
 }
 
-/// A verdict: its name, whether it is good (if that is known), and a sentence.
-type Verdict = (&'static str, Option<bool>, String);
-
 impl Report {
     pub(super) fn exit(&self) -> Exit {
         match (self.verdict(), &self.exported) {
@@ -52,6 +54,8 @@ impl Report {
         let (liveness, promise) = (&self.run.liveness, &self.run.promise.1);
         if self.run.violation.is_some() || liveness.is_stuck() || matches!(promise, Judged::Broken(_)) {
             Exit::Violated
+        } else if self.config.has_stopped(&self.run.counts, self.run.end) {
+            Exit::Inconclusive
         } else if matches!(promise, Judged::Kept(_)) && !matches!(liveness, Liveness::TooFewLeft { .. }) {
             Exit::Holds
         } else {
@@ -59,26 +63,11 @@ impl Report {
         }
     }
 
-    fn verdicts(&self) -> [Verdict; 3] {
-        let invariants = match &self.run.violation {
-            None => (Some(true), "hold at every step".to_owned()),
-            Some(violation) => (Some(false), violation.to_string()),
-        };
-        let is_live = match &self.run.liveness {
-            Liveness::NotJudged | Liveness::TooFewLeft { .. } => None,
-            liveness => Some(!liveness.is_stuck()),
-        };
-        let (name, judged) = &self.run.promise;
-        let promise = match judged {
-            Judged::Kept(how) => (Some(true), how.clone()),
-            Judged::Broken(story) => (Some(false), story.clone()),
-            Judged::Undecided(why) => (None, why.clone()),
-        };
-        [
-            ("invariants", invariants.0, invariants.1),
-            ("liveness", is_live, self.run.after_the_heal.clone()),
-            (*name, promise.0, promise.1),
-        ]
+    fn story(&self, verbose: bool) -> Vec<String> {
+        match self.options.lecture.is_some() && !verbose {
+            true => self.run.story.text_of_lecture(),
+            false => self.run.story.text(verbose),
+        }
     }
 
     /// The run in a line: `raft, seed 7: 5 nodes, 8 clients, all faults`.
@@ -116,7 +105,7 @@ impl Report {
             self.write_knobs(out)?;
         }
         writeln!(out)?;
-        for line in self.run.story.text(verbose) {
+        for line in self.story(verbose) {
             self.write_line(out, &line)?;
         }
         writeln!(out, "{:>8}  the end", self.run.end.to_string())?;
@@ -131,13 +120,14 @@ impl Report {
         for line in self.run.summary_line.lines() {
             self.write_line(out, line)?;
         }
-        for (name, good, sentence) in self.verdicts() {
-            let (mark, style) = match good {
+        for Line { name, holds, why } in verdicts::lines(&self.run) {
+            let (mark, style) = match holds {
+                _ if name == self.run.promise.0 && verdicts::promises_nothing(&self.run) => ("-", DIM),
                 Some(true) => ("✓", GOOD),
                 Some(false) => ("✗", BAD),
                 None => ("?", UNSURE),
             };
-            writeln!(out, "{style}{mark} {name:<16}{style:#} {sentence}")?;
+            writeln!(out, "{style}{mark} {name:<16}{style:#} {why}")?;
         }
         let is_violated = self.verdict() == Exit::Violated;
         if is_violated {
@@ -279,8 +269,12 @@ impl Report {
             unknown,
             ..
         } = self.run.counts;
-        let verdict = |(name, holds, why): Verdict| (name.to_owned(), json!({ "holds": holds, "why": why }));
-        let verdicts: Map<String, Value> = self.verdicts().into_iter().map(verdict).collect();
+        let verdict = |Line { name, holds, why }| (name.to_owned(), json!({ "holds": holds, "why": why }));
+        let mut verdicts: Map<String, Value> = verdicts::lines(&self.run).into_iter().map(verdict).collect();
+        // Programs find under this key every violation that ends a run, also one of convergence.
+        if let Some(violation) = &self.run.violation {
+            verdicts["invariants"] = json!({ "holds": false, "why": violation.to_string() });
+        }
         let exported = self.exported.as_ref().map(Exported::json);
         let mut document = json!({
             "schema": "synod.run/1",
@@ -294,6 +288,7 @@ impl Report {
                 _ => "inconclusive",
             },
             "verdicts": verdicts,
+            "properties": self.run.verdicts(),
             "messages": {
                 "sent": sent,
                 "delivered": delivered,
@@ -308,7 +303,7 @@ impl Report {
             "sometimes": self.run.sometimes,
             "end_ns": self.run.end,
             "config": self.config,
-            "story": self.run.story.text(verbose),
+            "story": self.story(verbose),
             "files": self.written.iter().flatten().map(|file| &file.path).collect::<Vec<_>>(),
             "exported": exported,
             "recorded": self.recorded.map(|(steps, of)| json!({ "steps": steps, "of": of })),

@@ -45,3 +45,11 @@ fn a_typed_request_reads_as_it_is_displayed() {
         assert!(typed(text).is_err(), "{text}");
     }
 }
+
+/// No seed draws hybrid clocks, because they are not strictly serializable. So their invariant needs a sweep of its own.
+#[test]
+fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
+    let faults = <Spanner as synod_lab_core::Simulated>::FAULTS;
+    let (_, coverage) = checks::covered::<Spanner>(3, faults, &[("node.clock", "hybrid")]);
+    assert!(coverage.iter().any(|it| it.property == "No Stale Reads" && it.holds == 3), "{coverage:?}");
+}

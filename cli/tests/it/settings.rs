@@ -1,0 +1,179 @@
+//! Flags, `--set`, `--over` and scenarios are one path to a run.
+use std::{fs, path::Path};
+
+use proptest::{
+    prelude::*,
+    sample::select,
+    test_runner::{Config, RngSeed},
+};
+use serde_json::Value;
+use synod_tests_child::short_or_long;
+
+use crate::{folder, stderr, stdout, synod};
+
+fn report(here: &Path, line: &str) -> Value {
+    let output = synod(here, line);
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {}", stderr(&output)))
+}
+
+/// The ways to give one setting.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Way {
+    Flag,
+    Set,
+    Scenario,
+}
+
+/// Returns the options that give these settings in these ways. Settings without a flag go into `--set`.
+fn options(here: &Path, settings: &[(&str, String)], ways: &[Way]) -> String {
+    let flags =
+        [("nodes", "--nodes"), ("clients", "--clients"), ("operations", "--ops"), ("safety", "--sim-time")];
+    let (mut line, mut scenario) = ("--faults crash".to_owned(), String::new());
+    for ((name, value), way) in settings.iter().zip(ways) {
+        match (way, flags.iter().find(|(known, _)| known == name)) {
+            (Way::Scenario, _) => scenario += &format!("{name} = \"{value}\"\n"),
+            (Way::Flag, Some((_, flag))) => line += &format!(" {flag} {value}"),
+            _ => line += &format!(" --set {name}={value}"),
+        }
+    }
+    if !scenario.is_empty() {
+        fs::write(here.join("s.toml"), format!("[config]\n{scenario}")).expect("it is written");
+        line += " --scenario s.toml";
+    }
+    line
+}
+
+proptest! {
+    #![proptest_config(Config {
+        cases: short_or_long(6, 40),
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        max_shrink_iters: 20,
+        ..Config::default()
+    })]
+
+    #[test]
+    fn every_way_to_give_a_setting_makes_the_same_run(
+        algorithm in select(&["raft", "2pc", "abd", "crdt", "saga"][..]),
+        (nodes, clients, calls, millis) in (3..8u32, 1..6u32, 1..40u32, 500..3_000u32),
+        (delay, after_heal) in (2..20u32, 1..30u32),
+        ways in prop::collection::vec(select(&[Way::Flag, Way::Set, Way::Scenario][..]), 6),
+        varied in 0..6usize,
+    ) {
+        let here = folder("settings-ways");
+        let settings = [
+            ("nodes", nodes.to_string()),
+            ("clients", clients.to_string()),
+            ("operations", calls.to_string()),
+            ("safety", format!("{millis}ms")),
+            ("network.delay", format!("1ms..{delay}ms")),
+            ("liveness.operations", after_heal.to_string()),
+        ];
+        let run = |ways: &[Way]| {
+            report(&here, &format!("run {algorithm} --seed 1 --files none --json {}", options(&here, &settings, ways)))
+        };
+        let (flags, mixed) = (run(&[Way::Flag; 6]), run(&ways));
+        prop_assert_eq!(&flags["trace_hash"], &mixed["trace_hash"]);
+        let again = mixed["command"].as_str().and_then(|it| it.strip_prefix("synod ")).expect("a command");
+        prop_assert_eq!(&report(&here, &format!("{again} --files none --json"))["trace_hash"], &flags["trace_hash"]);
+
+        // A measurement prints no hash. Its rate depends on the number of calls and on the nanosecond at which the run ends.
+        let mut others = settings.to_vec();
+        let (name, value) = others.remove(varied);
+        let line = format!("measure {algorithm} --seeds 1..2 --over {name}={value} --columns calls_per_s --format csv");
+        let table = stdout(&synod(&here, &format!("{line} {}", options(&here, &others, &ways))));
+        let measured = table.lines().nth(1).and_then(|row| row.split(',').nth(1)?.parse::<f64>().ok());
+        let number = |value: &Value| value.as_f64().expect("a number");
+        let expected = number(&flags["operations"]["ok"]) / number(&flags["end_ns"]) * 1e9;
+        prop_assert!(measured.is_some_and(|it| (it / expected - 1.0).abs() < 1e-3), "{} is not in\n{}", expected, table);
+    }
+}
+
+#[test]
+fn slow_clients_are_no_violation_of_liveness() {
+    let here = folder("settings-liveness");
+    fs::write(here.join("one.toml"), "[config]\nclients = 1\n").expect("it is written");
+    for line in [
+        "run raft --seed 0 --files none --set clients=1 --ops 5",
+        "run raft --seed 0 --files none --set clients=1 --ops 100",
+        "run raft --seed 0 --files none --scenario one.toml --ops 5",
+        "run raft --seed 0 --files none --ops 5 --set liveness.operations=200",
+        "run abd --seed 0 --files none --ops 5 --clients 1 --set client.think=30s",
+        "sweep abd --seeds 0..2 --set operations=5 --set clients=1 --set client.think=30s",
+    ] {
+        let output = synod(&here, &format!("{line} --faults none"));
+        assert_eq!(output.status.code(), Some(0), "{line}\n{}", stdout(&output));
+    }
+}
+
+#[test]
+fn sizes_are_validated_before_anything_is_derived_from_them() {
+    let here = folder("settings-huge");
+    fs::write(here.join("huge.toml"), "[config]\nnodes = 4000000000\n").expect("it is written");
+    for line in [
+        "run raft --scenario huge.toml",
+        "run chord --set nodes=4000000000",
+        "run chord --swarm --set nodes=4000000000",
+        "sweep chord --scenario huge.toml",
+        "sweep sharded --set nodes=4000000000",
+        "measure raft --over nodes=3,4000000000",
+    ] {
+        let output = synod(&here, line);
+        assert_eq!(output.status.code(), Some(2), "{line}");
+        assert!(
+            stderr(&output).contains("nodes is 4000000000; it may be at most 1000"),
+            "{}",
+            stderr(&output)
+        );
+    }
+}
+
+#[test]
+fn faults_do_not_shrink_the_cluster() {
+    let here = folder("settings-size");
+    let said = report(&here, "run sharded --seed 1 --faults none --ops 5 --sim-time 1s --files none --json");
+    assert_eq!(said["config"]["nodes"], 9);
+}
+
+#[test]
+fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
+    let here = folder("settings-idle");
+    fs::write(here.join("idle.toml"), "[config]\nprocess.slow_step = \"1s\"\n").expect("it is written");
+    let run = "run raft --seed 1 --ops 20 --sim-time 1s --faults none --files none";
+    let sweep = "sweep raft --seeds 0..2 --faults none --set operations=10 --set safety=1s";
+    let measure = "measure raft --seeds 0..1 --ops 20 --sim-time 1s --faults none";
+    let supervisor = "run supervisor --seed 1 --clients 1 --ops 1 --faults none --files none";
+    fs::write(here.join("n9.toml"), "[config]\nload.script = \"crash n9\"\n").expect("it is written");
+    for (command, options, warning) in [
+        (run, "--set clock.jump=1s", "clock.jump=1s has no effect: the run is the same without it"),
+        (run, "--scenario idle.toml", "process.slow_step=1s has no effect"),
+        (run, "--set node.max_bytes_in_flight=1GiB", "node.max_bytes_in_flight=1GiB has no effect"),
+        (run, "--clients 2 --set clients=3", "clients is given twice: 3 replaces 2"),
+        (run, "--set client.think=9s --set liveness.within=1s", "raise liveness.within"),
+        (sweep, "--set clock.jump=1s", "the first 2 seeds are the same without it"),
+        (measure, "--over clock.jump=1s,2s", "--over clock.jump has no effect"),
+        (supervisor, "--scenario n9.toml", "load.script names n9, and the nodes are n1 to n5"),
+        (
+            run,
+            "--set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0",
+            "",
+        ),
+        (measure, "--over network.delay=1ms,2ms", ""),
+    ] {
+        let warned = stderr(&synod(&here, &format!("{command} {options}")));
+        assert!(warned.contains(warning) && warned.is_empty() == warning.is_empty(), "{options}: {warned}");
+    }
+}
+
+#[test]
+fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
+    let here = folder("settings-explosion");
+    let set = "--faults none --set nodes=5 --set node.layers=4 --set node.attempts=100 --set node.timeout=1ms --set max_steps=20000";
+    let output = synod(&here, &format!("run rpc --seed 1 --files trace {set}"));
+    assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));
+    assert!(stderr(&output).contains("the run was stopped after 20,0"), "{}", stderr(&output));
+    let text = stdout(&output);
+    assert!(text.contains("? invariants       not checked: ") && text.contains("limit of steps"), "{text}");
+    let swept = synod(&here, "sweep raft --seeds 0..2 --set max_steps=100");
+    assert!(stdout(&swept).contains("0 violated, 2 undecided") && swept.status.code() == Some(3));
+}

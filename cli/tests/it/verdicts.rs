@@ -1,0 +1,167 @@
+//! Each property has a verdict of its own in `run`, `sweep`, `check` and films.
+use std::{fs, io::Read, path::Path};
+
+use base64::Engine as _;
+use serde_json::{Value, json};
+
+use crate::{folder, stderr, stdout, synod};
+
+fn report(here: &Path, line: &str) -> Value {
+    let output = synod(here, &format!("{line} --json"));
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {}", stderr(&output)))
+}
+
+/// Returns the entry for one property in a list of them.
+fn entry<'a>(list: &'a Value, property: &str) -> &'a Value {
+    let found = list.as_array().into_iter().flatten().find(|entry| entry["property"] == property);
+    found.unwrap_or_else(|| panic!("{property} is not in {list:#}"))
+}
+
+/// Returns the names of the properties that have this verdict.
+fn with<'a>(report: &'a Value, verdict: &str) -> Vec<&'a str> {
+    let all = report["properties"].as_array().expect("every report lists its properties");
+    all.iter().filter(|it| it["verdict"] == verdict).filter_map(|it| it["property"].as_str()).collect()
+}
+
+const LOSES_A_MESSAGE: &str = r#"
+[config]
+nodes = 5
+safety = "4s"
+load.churn = 0
+[[rule]]
+at = "1s"
+pick = [{ do = "filter", who = "n5", kind = "Notify", lasts = "600ms" }]
+"#;
+
+#[test]
+fn invariants_that_a_lost_message_switches_off_are_not_said_to_hold() {
+    let here = folder("verdicts-chord");
+    fs::write(here.join("loss.toml"), LOSES_A_MESSAGE).expect("it is written");
+    let line = "run chord --seed 1 --scenario loss.toml --files none";
+    let output = synod(&here, &format!("{line} --html film.html"));
+    let text = stdout(&output);
+    assert_eq!(output.status.code(), Some(0), "{text}");
+    let skipped = "Silence Means Death, Sufficient Principals, Ordered Successor Lists";
+    for said in [
+        &format!("? invariants       not checked: {skipped}: the network lost a message at 1."),
+        "hold: Single Holder\n",
+        "✓ convergence ",
+    ] {
+        assert!(text.contains(said), "{said:?} is not in\n{text}");
+    }
+    let said = report(&here, line);
+    assert_eq!(with(&said, "not-checked").join(", "), skipped);
+    assert_eq!(
+        with(&said, "holds"),
+        ["Single Holder", "Linearizability", "Liveness", "Convergence after the heal"]
+    );
+    assert_eq!(said["verdicts"]["invariants"]["holds"], Value::Null);
+    let film = head_of_film(&here.join("film.html"));
+    assert!(
+        film.contains(&format!("\"not_checked\":[[\"{skipped}\""))
+            && film.contains("\"held\":[\"Single Holder\"")
+    );
+
+    let calm = report(
+        &here,
+        "run chord --seed 1 --faults none --ops 50 --sim-time 3s --set load.churn=0 --files none",
+    );
+    assert_eq!(calm["verdicts"]["invariants"], json!({ "holds": true, "why": "hold at every step" }));
+}
+
+/// Returns the data of a film, which the page has as gzip in Base64.
+fn head_of_film(page: &Path) -> String {
+    let page = fs::read_to_string(page).expect("it was written");
+    let data =
+        page.split(['<', '>', '"', '\n']).find(|part| part.starts_with("H4sI")).expect("the page has data");
+    let bytes = base64::engine::general_purpose::STANDARD.decode(data).expect("it is Base64");
+    let mut text = String::new();
+    flate2::read::GzDecoder::new(&bytes[..]).read_to_string(&mut text).expect("it is gzip");
+    text
+}
+
+#[test]
+fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
+    let here = folder("verdicts-runs");
+    for (line, property, reason) in [
+        (
+            "spanner --faults clock-jump --ops 200 --sim-time 20s",
+            "External Consistency",
+            "left its bound at ",
+        ),
+        (
+            "broadcast --ops 20 --sim-time 1s --set node.guarantee=best_effort",
+            "Convergence after the heal",
+            "best-effort",
+        ),
+        (
+            "rumour --ops 20 --sim-time 1s --set node.anti_entropy_every=0",
+            "Convergence after the heal",
+            "anti-entropy",
+        ),
+        (
+            "crdt --ops 20 --sim-time 1s --set liveness.operations=0",
+            "Convergence after the heal",
+            "liveness.operations is 0",
+        ),
+        ("raft --ops 20 --sim-time 1s --set load.reads=0", "Confirmed Reads", "no read"),
+        ("raft --sim-time 10ms --set liveness.operations=0", "Linearizability", "no call was answered"),
+    ] {
+        let said = report(&here, &format!("run {line} --seed 1 --files none"));
+        let verdict = entry(&said["properties"], property);
+        assert_eq!(verdict["verdict"], "not-checked", "{line}");
+        assert!(verdict["reason"].as_str().is_some_and(|it| it.contains(reason)), "{line}: {verdict}");
+    }
+}
+
+#[test]
+fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
+    let here = folder("verdicts-sweep");
+    let line =
+        "sweep chord --seeds 0..4 --faults none --set network.loss=5% --set operations=20 --set safety=2s";
+    let output = synod(&here, &format!("{line} --out whole"));
+    let (text, warned) = (stdout(&output), stderr(&output));
+    assert!(text.contains("checked      in every seed: Convergence after the heal, "), "{text}");
+    assert!(
+        text.contains("checked      in 0 of 4 seeds: Sufficient Principals (in seed 0, the network lost"),
+        "{text}"
+    );
+    assert!(warned.contains("warning: Sufficient Principals was checked in only 0 of 4 seeds"), "{warned}");
+    assert!(!warned.contains("Single Holder"), "{warned}");
+
+    let read = |path: &str| -> Value {
+        serde_json::from_slice(&fs::read(here.join(path)).expect("it was written")).expect("it is JSON")
+    };
+    let whole = read("whole/sweep.json");
+    assert_eq!(entry(&whole["properties"], "Single Holder")["holds"], 4);
+    (0..2).for_each(|part| drop(synod(&here, &format!("{line} --shard {part}/2 --out {part}"))));
+    let merge = "sweep --merge 1/sweep-1-of-2.json 0/sweep-0-of-2.json";
+    assert_eq!(report(&here, merge), whole);
+
+    // A part that an earlier version wrote has no counts, and those of the others would mislead.
+    let mut old = read("0/sweep-0-of-2.json");
+    old.as_object_mut().map(|old| old.remove("properties"));
+    fs::write(here.join("0/sweep-0-of-2.json"), old.to_string()).expect("it is written");
+    assert_eq!(report(&here, merge).get("properties"), None);
+}
+
+#[test]
+fn a_model_check_names_what_it_leaves_out() {
+    let here = folder("verdicts-check");
+    let small = report(&here, "check raft --budget crashes=0");
+    assert!(with(&small, "holds").contains(&"Election Safety"), "{small:#}");
+    assert_eq!(with(&small, "not-checked"), ["Confirmed Reads", "Linearizability", "Liveness"]);
+
+    let cut_short = report(&here, "check raft --max-states 100");
+    assert_eq!(with(&cut_short, "holds"), [""; 0]);
+    assert_eq!(
+        entry(&cut_short["properties"], "Log Matching")["reason"],
+        "the search did not visit every state"
+    );
+
+    let text = stdout(&synod(&here, "check bracha --scope twin --budget drops=1"));
+    assert!(
+        text.contains("? not checked: Totality: paths with a crash or a loss are left out\n✓ the rest holds"),
+        "{text}"
+    );
+}

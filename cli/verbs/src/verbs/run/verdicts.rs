@@ -1,0 +1,77 @@
+//! Groups the verdicts on the properties of a run into the lines of its report.
+use synod_lab_core::{
+    promise::{History, Judged},
+    protocol::verdicts::{Verdict, Verdicts},
+    run::Run,
+    verdict::{LIVENESS, TERMINATION},
+};
+use synod_simulator::CONVERGENCE;
+
+/// The verdict on a group of properties.
+pub(super) struct Line {
+    pub(super) name: &'static str,
+    /// `None`: some property of the group was not checked, and none is violated.
+    pub(super) holds: Option<bool>,
+    /// The explanation, which may have several lines.
+    pub(super) why: String,
+}
+
+/// The further lines of an explanation begin below its first one.
+const NEXT_LINE: &str = "\n                   ";
+
+/// Returns the lines on the invariants, on liveness, on convergence if the algorithm has that property, and on the promise to clients.
+pub(super) fn lines(run: &Run) -> Vec<Line> {
+    let verdicts = run.verdicts();
+    let line = |name, property, when_it_holds: &str| {
+        let (holds, why) = match verdicts.get(property)? {
+            Verdict::Holds => (Some(true), when_it_holds.to_owned()),
+            Verdict::NotChecked(reason) => (None, format!("not checked: {reason}")),
+            Verdict::Violated(story) => (Some(false), story.clone()),
+            _ => return None,
+        };
+        Some(Line { name, holds, why })
+    };
+    let liveness = match run.liveness.is_stuck() {
+        true => Some(Line { name: "liveness", holds: Some(false), why: run.after_the_heal.clone() }),
+        false => line("liveness", LIVENESS, &run.after_the_heal),
+    };
+    let promise = match &run.promise {
+        (name, Judged::Broken(story)) => Some(Line { name, holds: Some(false), why: story.clone() }),
+        (name, Judged::Undecided(why)) => Some(Line { name, holds: None, why: why.clone() }),
+        (name, Judged::Kept(how)) if promises_nothing(run) => {
+            Some(Line { name, holds: Some(true), why: how.clone() })
+        }
+        (name, Judged::Kept(how)) => line(name, run.property, how),
+    };
+    let convergence = line("convergence", CONVERGENCE, "all nodes came to agree after the heal");
+    let invariants =
+        verdicts.only(&|name| ![LIVENESS, TERMINATION, CONVERGENCE, run.property].contains(&name));
+    [Some(of_invariants(&invariants)), liveness, convergence, promise].into_iter().flatten().collect()
+}
+
+/// Says whether the algorithm makes no promise that a history could break.
+pub(super) fn promises_nothing(run: &Run) -> bool {
+    matches!(run.history, History::Nothing(_))
+}
+
+fn of_invariants(verdicts: &Verdicts) -> Line {
+    let violated = verdicts.iter().find_map(|(name, verdict)| match verdict {
+        Verdict::Violated(story) => Some(format!("{name} violated: {story}")),
+        _ => None,
+    });
+    let (holding, skipped) = (verdicts.holding(), verdicts.not_checked());
+    let (holds, why) = match (violated, &holding[..], &skipped[..]) {
+        (Some(violation), ..) => (Some(false), violation),
+        (None, [], []) => {
+            (None, "not checked: the algorithm declares none; no assertion of a node failed".to_owned())
+        }
+        (None, _, []) => (Some(true), "hold at every step".to_owned()),
+        (None, ..) => {
+            let mut lines: Vec<String> =
+                skipped.iter().map(|(names, reason)| format!("not checked: {names}: {reason}")).collect();
+            lines.extend((!holding.is_empty()).then(|| format!("hold: {}", holding.join(", "))));
+            (None, lines.join(NEXT_LINE))
+        }
+    };
+    Line { name: "invariants", holds, why }
+}

@@ -1,0 +1,175 @@
+//! Records in a replay file whose code made the run, and what each step did. A program can then refuse the run of other code, and
+//! name the first step at which its own replay differs.
+//!
+//! Both stand in the file's last line, under `recording`. Earlier versions ignore that key.
+use std::{
+    fmt::{self, Write as _},
+    hash::Hasher,
+    io::{self, Write},
+};
+
+use fnv::FnvHasher;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::Counterexample;
+use crate::{data::GoOn, subject::Subject};
+
+/// A recording covers at most this many steps, because each takes two bytes and the time to write it as JSON.
+const MAX_STEPS: usize = 20_000;
+
+/// The name for the code of this repository's algorithms.
+const OURS: &str = "synod";
+
+/// What a replay file says about the code that made it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Recording {
+    /// The crates that define the algorithm.
+    code: String,
+    /// Two hexadecimal digits for each step, from a hash of the trace up to that step.
+    steps: String,
+    /// The whole hash after the last of these steps.
+    digest: String,
+}
+
+/// The first step at which a replay differs from its recording.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Difference {
+    /// The number of the step, as the film has it.
+    pub step: u64,
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "this program's code does something else than the recorded code at step {} of the film",
+            self.step
+        )
+    }
+}
+
+impl Recording {
+    fn of(subject: &Subject, run: &Counterexample) -> Recording {
+        let Marks { steps, hash, .. } = Marks::of(subject, run, MAX_STEPS);
+        Recording { code: code((subject.path)()), steps, digest: format!("{hash:016x}") }
+    }
+
+    /// Finds the recording in the text of a replay file. Files of versions up to 0.1.0 have none.
+    pub fn read(text: &str) -> Option<Recording> {
+        let mut end: Json = serde_json::from_str(text.trim_end().lines().last()?).ok()?;
+        serde_json::from_value(end.get_mut("end")?.get_mut("recording")?.take()).ok()
+    }
+
+    /// Checks that the recorded algorithm comes from the same crates as this one, and does not only share its name.
+    ///
+    /// # Errors
+    /// Names both.
+    pub fn check_code(&self, subject: &Subject) -> Result<(), String> {
+        let (name, here) = (subject.name, code((subject.path)()));
+        let whose = |code: &str| {
+            if code == OURS { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
+        };
+        match self.code == here {
+            true => Ok(()),
+            false => Err(format!(
+                "this is a run of {} {name}, and this program has {} {name}",
+                whose(&self.code),
+                whose(&here)
+            )),
+        }
+    }
+
+    /// Plays the run with this program's code, and returns where that first differs from the recording.
+    pub fn difference(&self, subject: &Subject, run: &Counterexample) -> Option<Difference> {
+        let now = Recording::of(subject, run);
+        let (old, new) = (self.steps.as_bytes().chunks(2), now.steps.as_bytes().chunks(2));
+        let (shorter, is_as_long) = (old.len().min(new.len()), old.len() == new.len());
+        // If only the digests differ, the two digits of the last step are equal by chance.
+        let at_the_end = if is_as_long { shorter.saturating_sub(1) } else { shorter };
+        let step = old.zip(new).position(|(old, new)| old != new).unwrap_or(at_the_end);
+        (self.digest != now.digest).then_some(Difference { step: step as u64 })
+    }
+}
+
+/// Names the crates in the path of a type. Synod's own crates share one name, so that types can move between them.
+fn code(path: &str) -> String {
+    let paths = path.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
+    let mut crates: Vec<&str> = paths.filter_map(|path| Some(path.split_once("::")?.0)).collect();
+    let is_ours = |name: &str| name.starts_with("synod_") && !name.starts_with("synod_teaching");
+    crates.retain(|name| !is_ours(name) && !["core", "alloc", "std"].contains(name));
+    crates.dedup();
+    if crates.is_empty() { OURS.to_owned() } else { crates.join(", ") }
+}
+
+impl Counterexample {
+    /// Returns the [text](Counterexample::text) of the replay file with a [`Recording`], for which it plays the run once.
+    pub fn recording(&self, subject: &Subject) -> String {
+        let text = self.text(subject);
+        let recording = serde_json::to_string(&Recording::of(subject, self)).unwrap_or_default();
+        match text.strip_suffix("}}\n") {
+            Some(open) => format!("{open},\"recording\":{recording}}}}}\n"),
+            None => text,
+        }
+    }
+}
+
+/// Hashes a trace as it is written, and refuses more than its limit of steps, which ends the run.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Marks {
+    steps: String,
+    hash: u64,
+    /// The header has the settings and the version, and is not hashed.
+    is_in_header: bool,
+    left: usize,
+}
+
+impl Marks {
+    pub(crate) fn of(subject: &Subject, run: &Counterexample, steps: usize) -> Marks {
+        let hash = FnvHasher::default().finish();
+        let mut marks = Marks { steps: String::new(), hash, is_in_header: true, left: steps };
+        (subject.stage)(run, &GoOn::default(), &mut marks);
+        marks
+    }
+}
+
+impl Write for Marks {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        for part in bytes.split_inclusive(|byte| *byte == b'\n') {
+            if self.left == 0 {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
+            let ends_line = part.ends_with(b"\n");
+            if self.is_in_header {
+                self.is_in_header = !ends_line;
+                continue;
+            }
+            let mut hasher = FnvHasher::with_key(self.hash);
+            hasher.write(part);
+            self.hash = hasher.finish();
+            if ends_line {
+                // The high bits of this hash depend on all bytes, and the low ones only on the low bits.
+                let _ = write!(self.steps, "{:02x}", self.hash >> 56);
+                self.left -= 1;
+            }
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::code;
+
+    #[test]
+    fn code_is_named_by_the_crates_that_are_not_ours() {
+        assert_eq!(code("synod_a_lab::a::Commit<synod_a::b::Two, alloc::string::String>"), "synod");
+        assert_eq!(code("synod_a_lab::a::Commit<mine::Four>"), "mine");
+        assert_eq!(code("synod_teaching_judge::Lab<lab::Paxos>"), "synod_teaching_judge, lab");
+    }
+}

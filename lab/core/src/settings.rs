@@ -1,0 +1,138 @@
+//! The one path from a user's settings to the configuration of a run: merge all of them, validate the result, and then derive
+//! what was not given. So a setting makes the same run as a flag, with `--set` or `--over`, and in a scenario.
+use serde_json::Value as Json;
+use synod_simulator::{Config, Fault, Override, Scenario};
+
+use crate::{
+    commands::span,
+    draw::{check_size, make_time_for_liveness, time_for_liveness},
+    node_knobs,
+    run::{configure, spread_calls},
+    simulated::Usual,
+    subject::Subject,
+};
+
+mod effect;
+pub use effect::{are_alike, without_effect};
+
+/// Everything that a user has said about a run. Later fields override earlier ones.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Settings {
+    /// The defaults. Their scenario applies unless the user gives faults or a scenario.
+    pub usual: Usual,
+    /// `None`: all faults that the algorithm tolerates, or only those of the scenario.
+    pub faults: Option<Vec<Fault>>,
+    /// The user's scenario.
+    pub scenario: Option<Scenario>,
+    /// The settings of the simulator and of the nodes, by name.
+    pub set: Vec<Override>,
+    /// Whether the run is a lecture, which has a short liveness phase in which all nodes are healed.
+    pub is_lecture: bool,
+}
+
+impl Settings {
+    /// Creates settings that leave everything at these defaults.
+    pub fn new(usual: Usual) -> Settings {
+        Settings { usual, faults: None, scenario: None, set: Vec::new(), is_lecture: false }
+    }
+
+    /// Returns the configuration of the simulator and of each node.
+    ///
+    /// # Errors
+    /// A setting is unknown, has an invalid value, or does not fit the others.
+    pub fn resolve(&self, subject: &Subject, seed: u64) -> Result<(Config, Json), String> {
+        let mut config = self.merge(subject, seed)?;
+        check_size(subject, &config)?;
+        self.derive_pace(&mut config);
+        let of_nodes: Vec<Override> =
+            self.set.iter().filter(|it| node_knobs::is_of_nodes(it)).cloned().collect();
+        let node = configure(subject, &mut config, &of_nodes)?;
+        if self.is_lecture {
+            // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
+            config.tolerance.needed = Some(config.nodes);
+        }
+        subject.liars.plan(&mut config, false);
+        config.check().map_err(|error| error.to_string())?;
+        Ok((config, node))
+    }
+
+    fn followed(&self) -> Option<&Scenario> {
+        self.scenario.as_ref().or(self.usual.scenario.as_ref().filter(|_| self.faults.is_none()))
+    }
+
+    fn is_given(&self, name: &str) -> bool {
+        let of_scenario = self.followed().into_iter().flat_map(|scenario| &scenario.knobs);
+        of_scenario.chain(&self.set).any(|(given, _)| given == name)
+    }
+
+    fn merge(&self, subject: &Subject, seed: u64) -> Result<Config, String> {
+        let faults = match (&self.faults, self.followed()) {
+            (Some(faults), _) => &faults[..],
+            (None, Some(_)) => &[],
+            (None, None) => subject.faults,
+        };
+        let Usual { nodes, clients, operations, sim_time: safety, .. } = self.usual;
+        // The moments of a user's scenario are shares of the time, so by default its faults end with the time and not with the calls.
+        let operations = if self.scenario.is_some() { u64::MAX } else { operations };
+        let mut config =
+            Config { nodes, clients, operations, safety, ..Config::new(seed).with_faults(faults) };
+        if self.is_lecture {
+            config.liveness.operations = 2;
+        }
+        if let Some(scenario) = self.followed() {
+            config = config.with_scenario(scenario.clone());
+        }
+        for (name, value) in self.set.iter().filter(|it| !node_knobs::is_of_nodes(it)) {
+            config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
+        }
+        Ok(config)
+    }
+
+    /// Derives the time between calls, and the time that the liveness phase allows for calls at that pace.
+    fn derive_pace(&self, config: &mut Config) {
+        if !self.is_given("client.think") {
+            let mut paced = config.clone();
+            // Calls without a limit cannot be spread over the run, and keep the default pace.
+            if config.operations == u64::MAX {
+                let Usual { clients, operations, sim_time, .. } = self.usual;
+                (paced.clients, paced.operations, paced.safety) = (clients, operations, sim_time);
+            }
+            spread_calls(&mut paced);
+            config.client.think = paced.client.think;
+        }
+        if !self.is_given("liveness.within") {
+            make_time_for_liveness(config);
+        }
+    }
+}
+
+/// Returns warnings about settings that cannot do what they say. `set` has those of the command line, and `config` is the result.
+pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (place, (name, value)) in set.iter().enumerate() {
+        if let Some((_, last)) = set[place + 1..].iter().rfind(|it| it.0 == *name).filter(|it| it.1 != *value)
+        {
+            warnings.push(format!("{name} is given twice: {last} replaces {value}"));
+        }
+    }
+    for (name, value) in config.workload() {
+        let words = value.split(|c: char| !c.is_alphanumeric());
+        let mut named = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
+        if let Some(node) = named.find(|node| !(1..=config.places().into()).contains(node)) {
+            let nodes = config.nodes;
+            warnings.push(format!(
+                "load.{name} names n{node}, and the nodes are n1 to n{nodes}, so that part tests nothing"
+            ));
+        }
+    }
+    if config.liveness.within < time_for_liveness(config) / 2 {
+        let (within, think) = (span(config.liveness.within), span(config.client.think.end));
+        warnings.push(format!(
+            "clients think for up to {think}, so they may not make {} calls in liveness.within={within}, and a correct cluster may \
+             violate Liveness; raise liveness.within, or leave it out",
+            config.liveness.operations
+        ));
+    }
+    warnings
+}

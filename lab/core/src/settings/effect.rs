@@ -1,0 +1,77 @@
+//! Finds settings that change nothing, by making the run with and without each. This needs no list of which setting depends on
+//! which, so it also covers the settings of a user's algorithm.
+use serde_json::Value as Json;
+use synod_simulator::{Config, Override, Scenario};
+
+use crate::{
+    counterexample::{Counterexample, Course, nothing, recording::Marks},
+    subject::Subject,
+};
+
+/// These settings only bound a run, and need not be reached.
+const BOUNDS: [&str; 5] = ["operations", "safety", "max_steps", "liveness.operations", "liveness.within"];
+
+/// The numbers of steps that are compared one by one. Most settings show within the first number, which saves the second.
+const PREFIXES: [usize; 2] = [1_000, 20_000];
+
+/// Longer runs are not compared, because that would take too long.
+const MAX_STEPS: &str = "2000000";
+
+/// Makes the configuration of a seed from a scenario and the settings of the command line. `None`: they make no run.
+type Configure<'a> = dyn Fn(Option<&Scenario>, &[Override], u64) -> Option<(Config, Json)> + 'a;
+
+/// Returns those settings, of the user's scenario and of the command line, without which each of these seeds makes the same run.
+/// A setting that only repeats its default is not among them.
+pub fn without_effect(
+    subject: &Subject,
+    (scenario, set): (Option<&Scenario>, &[Override]),
+    seeds: &[u64],
+    configure: &Configure<'_>,
+) -> Vec<Override> {
+    let mut given: Vec<&Override> = Vec::new();
+    for setting in
+        set.iter().rev().chain(scenario.into_iter().flat_map(|scenario| scenario.knobs.iter().rev()))
+    {
+        if !BOUNDS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
+            given.insert(0, setting);
+        }
+    }
+    let has_no_effect = |(name, _): &&Override| {
+        let others = |all: &[Override]| all.iter().filter(|it| it.0 != *name).cloned().collect::<Vec<_>>();
+        let smaller = scenario.map(|it| Scenario { knobs: others(&it.knobs), ..it.clone() });
+        let mut is_default = true;
+        let is_idle = seeds.iter().all(|seed| {
+            let both = configure(scenario, set, *seed).zip(configure(smaller.as_ref(), &others(set), *seed));
+            let Some((with, mut without)) = both else { return false };
+            without.0.scenario.clone_from(&with.0.scenario);
+            is_default &= with == without;
+            with == without || are_alike(subject, &with, &without)
+        });
+        is_idle && !is_default
+    };
+    given.into_iter().filter(has_no_effect).cloned().collect()
+}
+
+/// Says whether two configurations make the same run: their first 20,000 steps are equal, and so are their verdicts, their lengths
+/// and all their counts. The trace hashes cannot tell, because they cover the settings that nodes keep in their states.
+pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
+    let marks = |(config, node): &(Config, Json), steps| {
+        let course = Course::Timed(Box::new(config.clone()));
+        let run = Counterexample {
+            seed: None,
+            nodes: config.nodes,
+            node: node.clone(),
+            violation: nothing(""),
+            course,
+        };
+        Marks::of(subject, &run, steps)
+    };
+    let ending = |(config, node): &(Config, Json)| {
+        let mut config = config.clone();
+        config.set_knob("max_steps", MAX_STEPS).ok()?;
+        let ended = (subject.run)(&config, node).ok().filter(|it| !config.has_stopped(&it.counts, it.end))?;
+        Some((ended.violation, ended.counts, ended.end))
+    };
+    PREFIXES.into_iter().all(|steps| marks(one, steps) == marks(other, steps))
+        && ending(one).is_some_and(|end| Some(end) == ending(other))
+}

@@ -1,0 +1,90 @@
+//! Fills the story of a lecture whose algorithm has few major events. Commits and compensations are too frequent for the story of a
+//! long run, but a lecture is about them.
+use synod_protocol::{
+    Effect, Event, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation,
+    note::{Importance, Shown},
+};
+
+use super::{Line, Story, Storyteller};
+
+/// A story with this many major events of the algorithm needs no others.
+const ENOUGH: usize = 3;
+
+/// Between two faults, each kind of event is told for at most this many nodes.
+const NODES: usize = 2;
+
+/// A lecture gets at most this many further lines.
+const MAX_LINES: usize = 36;
+
+/// The first events of each kind after each fault.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Firsts {
+    /// The number of major events that the story has.
+    pub(super) major: usize,
+    /// The kinds of events that were told since the last fault, with their nodes.
+    told: Vec<(&'static str, NodeId)>,
+    /// Each line, with the number of the story's lines before it.
+    lines: Vec<(usize, Time, Line)>,
+}
+
+impl Firsts {
+    pub(super) fn begin_again(&mut self) {
+        self.told.clear();
+    }
+
+    fn is_new(&self, kind: &'static str, node: NodeId) -> bool {
+        !self.told.contains(&(kind, node))
+            && self.told.iter().filter(|(other, _)| *other == kind).count() < NODES
+    }
+}
+
+/// Collects the story of a run, and with it the first events of each kind if the story keeps everything.
+pub(crate) struct WithFirsts<N: Node>(pub(crate) Storyteller<N>, pub(crate) fn(&N::Event) -> Note);
+
+impl<N: Node> Observer<N> for WithFirsts<N> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        self.0.observe(step, nodes)?;
+        let (Place::Node(node), story) = (step.place, &mut self.0.lines) else { return Ok(()) };
+        if story.everything && story.firsts.major < ENOUGH {
+            for effect in step.what.effects() {
+                if let Effect::Event(event) = effect {
+                    story.tell_first(step.at, node, event.name(), &|| self.1(event));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Story {
+    fn tell_first(&mut self, at: Time, node: NodeId, kind: &'static str, describe: &dyn Fn() -> Note) {
+        if self.firsts.lines.len() >= MAX_LINES || !self.firsts.is_new(kind, node) {
+            return;
+        }
+        let note = describe();
+        if note.shown == Shown::Everywhere
+            && note.importance != Importance::Major
+            && let Some(line) = Line::of(node, note.detail())
+        {
+            self.firsts.told.push((kind, node));
+            self.firsts.lines.push((self.lines.len(), at, line));
+        }
+    }
+
+    /// Returns the text for a lecture. If the algorithm has fewer than three major events in it, the text also has the first
+    /// events of each kind after each fault. The story must have been collected with everything.
+    pub fn text_of_lecture(&self) -> Vec<String> {
+        if self.firsts.major >= ENOUGH {
+            return self.text(false);
+        }
+        let (mut text, mut firsts) = (Vec::new(), self.firsts.lines.iter().peekable());
+        for ((at, line), place) in self.lines.iter().zip(0..) {
+            while let Some((_, at, first)) = firsts.next_if(|(before, ..)| *before <= place) {
+                text.push(format!("{at:>8}  {}", first.text));
+            }
+            text.extend((!line.is_detail).then(|| format!("{at:>8}  {}", line.text)));
+        }
+        text.extend(firsts.map(|(_, at, first)| format!("{at:>8}  {}", first.text)));
+        text
+    }
+}

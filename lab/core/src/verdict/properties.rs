@@ -1,0 +1,163 @@
+//! Gives each property of a run a verdict of its own.
+use synod_protocol::{
+    ConfigOf, Node, Nodes, Observer, Place, Step, Violation, What,
+    verdicts::{Verdict, Verdicts},
+};
+use synod_simulator::{CONVERGENCE, Config, Liveness, Outcome};
+
+use super::{LIVENESS, TERMINATION, after_the_heal};
+use crate::{
+    promise::Judged,
+    simulated::{Simulated, invariant_names},
+};
+
+/// Asks the observers of a run why they did not check a property.
+pub(crate) type Ask<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+/// The properties of an algorithm with given settings. Every timed run checks liveness, too.
+pub(crate) struct Properties {
+    invariants: Vec<&'static str>,
+    promise: Option<&'static str>,
+    converges: bool,
+}
+
+/// The facts about the end of a run, without the types of the algorithm.
+pub(crate) struct End<'a> {
+    /// The violation at which the run ended.
+    pub(crate) violation: Option<&'a Violation>,
+    /// The reason why the run ended early without a violation.
+    pub(crate) stopped: Option<String>,
+    /// `None`: the run has no clock, and so no liveness phase.
+    pub(crate) liveness: Option<&'a Liveness>,
+    pub(crate) has_answers: bool,
+}
+
+impl<'a> End<'a> {
+    pub(crate) fn of<N: Node>(config: &Config, outcome: &'a Outcome<N>) -> End<'a> {
+        let (counts, end) = (&outcome.counts, outcome.end);
+        End {
+            violation: outcome.violation.as_ref(),
+            stopped: config
+                .has_stopped(counts, end)
+                .then(|| format!("the run reached its limit of steps at {end}")),
+            liveness: Some(&outcome.liveness),
+            has_answers: counts.ok > 0,
+        }
+    }
+
+    /// Says why the run did not go on to its end. Convergence is checked last, so its violation cuts nothing short.
+    fn early(&self) -> Option<String> {
+        let violation = self.violation.filter(|violation| violation.property != CONVERGENCE);
+        violation.map(|violation| ended_at(&violation.property)).or_else(|| self.stopped.clone())
+    }
+}
+
+fn ended_at(property: &str) -> String {
+    format!("the run ended when {property} was violated")
+}
+
+impl Properties {
+    pub(crate) fn of<A: Simulated>(config: &ConfigOf<A>) -> Properties {
+        let promise = A::promise();
+        Properties {
+            invariants: invariant_names::<A>(config),
+            promise: (!promise.is_nothing()).then(|| promise.property()),
+            converges: A::disagreement().is_some(),
+        }
+    }
+
+    /// Returns the verdicts on a run. `history` is the verdict on the clients' history, or `None` if that was not checked.
+    pub(crate) fn verdicts(&self, end: &End<'_>, history: Option<&Judged>, ask: Ask<'_>) -> Verdicts {
+        let (mut verdicts, early) = (Verdicts::default(), end.early());
+        for name in &self.invariants {
+            verdicts.set(name, Verdict::unless(ask(name).or_else(|| early.clone())));
+        }
+        if let Some(name) = self.promise {
+            let verdict = match history {
+                None => Verdict::NotChecked(ended_at(end.violation.map_or("a property", |it| &it.property))),
+                Some(Judged::Broken(story)) => {
+                    Verdict::Violated(story.lines().next().unwrap_or_default().into())
+                }
+                Some(Judged::Undecided(why)) => {
+                    Verdict::NotChecked(why.trim_start_matches("not decided: ").into())
+                }
+                Some(Judged::Kept(_)) if !end.has_answers => {
+                    Verdict::NotChecked("no call was answered".into())
+                }
+                Some(Judged::Kept(_)) => Verdict::unless(ask(name)),
+            };
+            verdicts.set(name, verdict);
+        }
+        if let Some(liveness) = end.liveness {
+            self.add_liveness(&mut verdicts, liveness, early, ask);
+        }
+        end.violation.into_iter().for_each(|violation| verdicts.violate(violation));
+        verdicts
+    }
+
+    fn add_liveness(
+        &self,
+        verdicts: &mut Verdicts,
+        liveness: &Liveness,
+        early: Option<String>,
+        ask: Ask<'_>,
+    ) {
+        let sentence = || after_the_heal(liveness);
+        let (unchecked, violated) = match liveness {
+            Liveness::NotJudged => (early.or_else(|| Some("liveness.operations is 0".to_owned())), None),
+            Liveness::TooFewLeft { .. } => {
+                (Some(sentence().trim_start_matches("not checked: ").to_owned()), None)
+            }
+            // The cluster has served, but a run that ends early does not show that it finishes what it had begun.
+            Liveness::Live { .. } => (early, None),
+            Liveness::Stuck { .. } => (None, Some(LIVENESS)),
+            Liveness::Unsettled { .. } => (None, Some(TERMINATION)),
+        };
+        verdicts.set(LIVENESS, Verdict::unless(unchecked.clone().or_else(|| ask(LIVENESS))));
+        if let Some(property) = violated {
+            verdicts.set(property, Verdict::Violated(sentence()));
+        }
+        if self.converges {
+            verdicts
+                .set(CONVERGENCE, Verdict::unless(ask(CONVERGENCE).or(unchecked).or(violated.map(ended_at))));
+        }
+    }
+}
+
+/// Reports a property as not checked if the settings of a node exempt it, as best-effort broadcast is exempt from convergence.
+///
+/// Put it beside the algorithm's own [invariants](Simulated::invariants): `Box::new((MyInvariants, Exemption::new(…)))`. It changes
+/// the report, and switches no check off.
+#[derive(Debug)]
+pub struct Exemption<N> {
+    property: &'static str,
+    reason: fn(&N) -> Option<&'static str>,
+    found: Option<&'static str>,
+}
+
+impl<N> Exemption<N> {
+    /// `reason` is asked about each node that boots, and says why the property is not checked with such a node.
+    pub const fn new(property: &'static str, reason: fn(&N) -> Option<&'static str>) -> Self {
+        Exemption { property, reason, found: None }
+    }
+}
+
+/// Not derived: that would ask for `N: Clone`.
+impl<N> Clone for Exemption<N> {
+    fn clone(&self) -> Self {
+        Exemption { ..*self }
+    }
+}
+
+impl<N: Node> Observer<N> for Exemption<N> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        if let (What::Booted { .. }, Place::Node(id)) = (&step.what, step.place) {
+            self.found = self.found.or_else(|| nodes.get(id).and_then(self.reason));
+        }
+        Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        self.found.filter(|_| property == self.property).map(str::to_owned)
+    }
+}

@@ -1,0 +1,63 @@
+//! Gives each property of a test a verdict of its own.
+use synod_protocol::verdicts::{Verdict, Verdicts};
+
+use crate::{Findings, Judged, Test};
+
+const WELL_FORMED: &str = "Well-Formed Replies";
+const EVERY_REPLY: &str = "Every Request Is Answered";
+const AVAILABILITY: &str = "Availability";
+
+impl Test {
+    /// Returns the same verdict on the form of the replies and on each property of the workload.
+    pub(crate) fn all_properties(&self, verdict: &Verdict) -> Verdicts {
+        let mut verdicts = Verdicts::default();
+        verdicts.set(WELL_FORMED, verdict.clone());
+        self.workload.properties().iter().for_each(|property| verdicts.set(property, verdict.clone()));
+        verdicts
+    }
+
+    /// Returns the property that a finding of this kind violates. A kind that belongs to none stands for itself.
+    pub(crate) fn property_of(&self, kind: &str) -> String {
+        let properties = self.workload.properties();
+        let named = properties.iter().find(|property| kind.strip_prefix("not ") == Some(property));
+        match (kind, named, &properties[..]) {
+            ("malformed reply" | "extra field", ..) => WELL_FORMED,
+            ("no reply", ..) => EVERY_REPLY,
+            ("unavailable", ..) => AVAILABILITY,
+            (_, Some(property), _) => property,
+            // The models of transactions are named by their findings, and other findings say nothing about them.
+            (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,
+            _ => kind,
+        }
+        .to_owned()
+    }
+}
+
+impl Judged {
+    /// Returns the verdict on each property of the test.
+    pub fn verdicts(&self, test: &Test) -> Verdicts {
+        let Findings { violations, unknown, .. } = &self.findings;
+        let of_all = match (&self.run.broken, self.run.calls.is_empty()) {
+            (Some(_), _) => Some("a node stopped the test"),
+            (None, true) => Some("no request was made"),
+            (None, false) => None,
+        };
+        let is_malformed = violations.iter().any(|finding| finding.kind == "malformed reply");
+        let of_workload = of_all.or(is_malformed.then_some("a reply is malformed")).map(str::to_owned);
+        let of_workload = of_workload.or_else(|| (!unknown.is_empty()).then(|| unknown.join("; ")));
+        let mut verdicts = test.all_properties(&Verdict::unless(of_workload));
+        let has_replies = self.run.calls.iter().any(|call| call.reply.is_some());
+        verdicts.set(WELL_FORMED, Verdict::unless(of_all.or((!has_replies).then_some("no reply came"))));
+        if test.workload.needs_every_reply() {
+            verdicts.set(EVERY_REPLY, Verdict::unless(of_all));
+        }
+        if test.availability.is_some() {
+            verdicts.set(AVAILABILITY, Verdict::unless(of_all));
+        }
+        for finding in violations.iter().rev() {
+            let story = format!("{}: {}", finding.kind, finding.text.lines().next().unwrap_or_default());
+            verdicts.set(&test.property_of(&finding.kind), Verdict::Violated(story));
+        }
+        verdicts
+    }
+}
