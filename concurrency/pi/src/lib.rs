@@ -14,7 +14,7 @@ mod show;
 
 pub use bisimulation::{Comparison, Difference, Equivalence, Round, Side, compare};
 pub use program::{Process, Program};
-pub use walk::{Exploration, Step, Walk, explore, step};
+pub use walk::{Exploration, Restricted, Step, Walk, explore, explore_restricted, step};
 
 /// Long work calls this often, with the number of states and of bytes that it holds. The work stops when the answer is `false`.
 pub type GoesOn<'a> = &'a mut dyn FnMut(usize, usize) -> bool;

@@ -1,7 +1,9 @@
 //! Follows the moves of one process: those that the user chooses, or the shortest way to a deadlock.
+use std::collections::{BTreeSet, HashMap};
+
 use crate::{
     GoesOn, Process, Program, Stop,
-    semantics::{FRESH, Normal, PRIVATE, Stepper},
+    semantics::{FRESH, Normal, PRIVATE, SILENT, Stepper},
     show::Names,
     space::Space,
 };
@@ -36,6 +38,16 @@ pub struct Exploration {
     pub stop: Option<Stop>,
 }
 
+/// What becomes of a process without a deadlock when the environment can no longer use its channels.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Restricted {
+    /// The free names on which the process can send to the environment or receive from it, in alphabetical order.
+    pub open_channels: Vec<String>,
+    /// A shortest way to a state that is a deadlock once those channels are restricted.
+    pub deadlock: Option<Walk>,
+}
+
 /// Takes the moves with these indices in [`Walk::next`], one after the other. The walk ends early at an index that does not exist.
 ///
 /// # Errors
@@ -46,7 +58,52 @@ pub fn step(program: &Program, process: Process, choices: &[usize]) -> Result<Wa
 
 /// Explores all states, breadth first, with an environment that may send and receive on every name that it knows.
 pub fn explore(program: &Program, process: Process, goes_on: GoesOn<'_>) -> Exploration {
+    explore_in(&mut Space::new(program, &[process], goes_on), process)
+}
+
+/// Does what [`explore`] does. If that finds all states and no deadlock, it also finds out whether the environment is the reason.
+pub fn explore_restricted(
+    program: &Program,
+    process: Process,
+    goes_on: GoesOn<'_>,
+) -> (Exploration, Option<Restricted>) {
     let mut space = Space::new(program, &[process], goes_on);
+    let found = explore_in(&mut space, process);
+    let is_free = found.stop.is_none() && found.deadlocks == 0;
+    (found, is_free.then(|| restrict(&mut space, process).ok()).flatten())
+}
+
+/// A restriction of all open channels leaves exactly the silent moves. The space has them already, so no move is computed again.
+fn restrict(space: &mut Space<'_>, process: Process) -> Result<Restricted, Stop> {
+    let (program, mut channels) = (space.program, BTreeSet::new());
+    for state in 0..space.states.len() as u32 {
+        let edges = space.edges(state)?;
+        let used = edges.iter().filter_map(|edge| space.lists.get(edge.label).get(1).copied());
+        channels.extend(used.filter_map(|channel| program.globals.get(channel as usize)));
+    }
+    let open_channels: Vec<String> = channels.into_iter().cloned().collect();
+    let (mut parents, mut queue) = (HashMap::from([(0, 0)]), vec![0]);
+    let mut at = 0;
+    while let Some(&state) = queue.get(at).filter(|_| !open_channels.is_empty()) {
+        let edges = space.edges(state)?;
+        let mut silent = edges.iter().filter(|edge| space.lists.get(edge.label)[0] == SILENT).peekable();
+        if silent.peek().is_none() && !edges.is_empty() {
+            let deadlock = Some(walk_to(space, process, state, &|state| parents[&state], true)?);
+            return Ok(Restricted { open_channels, deadlock });
+        }
+        for edge in silent {
+            parents.entry(edge.to.state).or_insert_with(|| {
+                queue.push(edge.to.state);
+                state
+            });
+        }
+        at += 1;
+    }
+    Ok(Restricted { open_channels, deadlock: None })
+}
+
+fn explore_in(space: &mut Space<'_>, process: Process) -> Exploration {
+    let program = space.program;
     let (mut transitions, mut deadlocks, mut first) = (0, 0, None);
     let mut parents = vec![0];
     let mut stop = space.start(process).err();
@@ -64,17 +121,28 @@ pub fn explore(program: &Program, process: Process, goes_on: GoesOn<'_>) -> Expl
         }
         parents.resize(space.states.len(), state);
     }
-    let deadlock = first.and_then(|last| {
-        let back = std::iter::successors(Some(last), |state| (*state != 0).then(|| parents[*state as usize]));
-        let back: Vec<_> = back.map(|state| space.states.get(state)).collect();
-        let choose = |taken: usize, next: &[(Step, Position)]| {
-            let target = back[back.len().checked_sub(taken + 2)?];
-            next.iter().position(|(_, position)| position.words == **target)
-        };
-        // The search has computed the moves of these states before, so the walk cannot fail.
-        walk(program, process, &choose).ok()
-    });
+    // The search has computed the moves of these states before, so the walk cannot fail.
+    let deadlock =
+        first.and_then(|last| walk_to(space, process, last, &|state| parents[state as usize], false).ok());
     Exploration { states: space.states.len() as u64, transitions, deadlocks, deadlock, stop }
+}
+
+/// Follows the parents of a state from the start, with silent moves only if `is_silent`.
+fn walk_to(
+    space: &Space<'_>,
+    process: Process,
+    last: u32,
+    parent: &dyn Fn(u32) -> u32,
+    is_silent: bool,
+) -> Result<Walk, Stop> {
+    let back = std::iter::successors(Some(last), |state| (*state != 0).then(|| parent(*state)));
+    let back: Vec<_> = back.map(|state| space.states.get(state)).collect();
+    let choose = |taken: usize, next: &[(Step, Position)]| {
+        let target = back[back.len().checked_sub(taken + 2)?];
+        next.iter()
+            .position(|(step, position)| position.words == **target && (!is_silent || step.label == "t"))
+    };
+    walk(space.program, process, &choose)
 }
 
 /// A state, with the names under which it is shown.

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 use anyhow::anyhow;
 use clap::Args;
 use serde_json::{Value, json};
-use synod_concurrency_pi::{Comparison, Difference, Equivalence, Process, Program, Side, Step, Walk};
+use synod_concurrency_pi::{
+    Comparison, Difference, Equivalence, Process, Program, Restricted, Side, Step, Walk,
+};
 
 use super::{Limits, Report, Watch, counted, mistake_in, read_model};
 use crate::{
@@ -103,16 +105,19 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
 }
 
 fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &mut Report) {
-    let found =
-        synod_concurrency_pi::explore(program, process, &mut |states, bytes| watch.goes_on(states, bytes));
+    let (found, restricted) =
+        synod_concurrency_pi::explore_restricted(program, process, &mut |states, bytes| {
+            watch.goes_on(states, bytes)
+        });
     let at_least = if found.stop.is_some() { "at least " } else { "" };
     let (states, transitions) = (counted(found.states, "state"), counted(found.transitions, "transition"));
     report.row("state space", &format!("{at_least}{states}, {transitions}"));
     report.stop = found.stop.map(|stop| stop.to_string());
     report.json["state_space"] = json!({ "complete": found.stop.is_none(), "states": found.states, "transitions": found.transitions, "deadlocks": found.deadlocks });
     report.json["deadlock"] = Value::Null;
+    report.json["restricted"] = Value::Null;
     match (&found.deadlock, found.stop) {
-        (None, None) => report.check("deadlock-free", Some(true), "yes"),
+        (None, None) => deadlock_free(restricted, report),
         (None, Some(_)) => report.check("deadlock-free", None, "unknown"),
         (Some(walk), _) => {
             report.check(
@@ -120,13 +125,40 @@ fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &
                 Some(false),
                 &format!("no: {at_least}{}", counted(found.deadlocks, "deadlock")),
             );
-            for (at, step) in walk.taken.iter().enumerate() {
-                report.row(if at == 0 { "moves" } else { "" }, &label(step));
-            }
-            report.row("stuck", end_of(walk));
-            report.json["deadlock"] = json!({ "moves": steps(&walk.taken), "process": end_of(walk) });
+            report.json["deadlock"] = deadlock(walk, report);
         }
     }
+}
+
+/// Says whether the absence of deadlocks depends on the environment.
+fn deadlock_free(restricted: Option<Restricted>, report: &mut Report) {
+    let Some(Restricted { open_channels, deadlock: walk, .. }) = restricted else {
+        return report.check("deadlock-free", Some(true), "yes");
+    };
+    let text = if walk.is_some() { "yes, but only if the environment uses the open channels" } else { "yes" };
+    report.check("deadlock-free", Some(true), text);
+    if !open_channels.is_empty() {
+        report.row("open channels", &open_channels.join(", "));
+        let outcome = match &walk {
+            None => "is deadlock-free too",
+            Some(walk) if walk.taken.is_empty() => "has no move at all",
+            Some(_) => "has a deadlock",
+        };
+        report.row("restricted", &format!("with these channels restricted, the process {outcome}"));
+    }
+    let walk = walk.map(|walk| deadlock(&walk, report));
+    report.json["restricted"] = json!({ "open_channels": open_channels, "deadlock": walk });
+}
+
+/// Adds the way to a deadlock to the text, and returns it as JSON.
+fn deadlock(walk: &Walk, report: &mut Report) -> Value {
+    for (at, step) in walk.taken.iter().enumerate() {
+        report.row(if at == 0 { "moves" } else { "" }, &label(step));
+    }
+    if !walk.taken.is_empty() || walk.next.is_empty() {
+        report.row("stuck", end_of(walk));
+    }
+    json!({ "moves": steps(&walk.taken), "process": end_of(walk) })
 }
 
 fn step(program: &Program, process: Process, choices: &[usize], report: &mut Report) -> Result<(), Failure> {
