@@ -147,3 +147,53 @@ fn runs_with_crashes_fit_the_net_and_an_altered_run_does_not() {
         "{json:#}"
     );
 }
+
+#[test]
+fn a_name_that_is_another_places_id_is_refused() {
+    let here = folder("formal-ambiguous");
+    let net = r#"<pnml><net id="n" type="ptnet">
+        <place id="p1"><name><text>start</text></name><initialMarking><text>1</text></initialMarking></place>
+        <place id="p2"><name><text>p3</text></name></place>
+        <place id="p3"><name><text>wait</text></name></place>
+        <place id="p4"><name><text>wait</text></name></place>
+        <transition id="t"/><arc id="a" source="p1" target="t"/><arc id="b" source="t" target="p2"/>
+        </net></pnml>"#;
+    fs::write(here.join("n.pnml"), net).unwrap();
+    for flag in ["--never", "--reach"] {
+        let output = synod(&here, &format!("net n.pnml {flag} p3"));
+        let remedy = "write `id:p2` for the place named `p3`, or `id:p3` for the place named `wait`";
+        assert!(output.status.code() == Some(2) && stderr(&output).contains(remedy), "{}", stderr(&output));
+    }
+    assert_eq!(report(&here, "net n.pnml --never name:p3").0, 1);
+    assert_eq!(report(&here, "net n.pnml --never id:p3").0, 0);
+}
+
+#[test]
+fn an_unbounded_net_with_an_inhibitor_arc_gets_no_verdict_from_coverability() {
+    let here = with_models("formal-inhibitor");
+    let arc = r#"<arc id="i" source="busy" target="make" type="inhibitor"/></page>"#;
+    let net = fs::read_to_string(here.join("producer.pnml")).unwrap().replace("</page>", arc);
+    fs::write(here.join("n.pnml"), net).unwrap();
+    let (exit, json) = report(&here, "net n.pnml --never ready,made");
+    assert!(exit == 3 && json["not_checked"].as_str().unwrap().contains("inhibitor arcs"), "{json:#}");
+    assert_eq!(json["properties"]["bounded"], false);
+}
+
+#[test]
+fn pi_says_when_open_channels_are_why_there_is_no_deadlock() {
+    let here = folder("formal-open");
+    let agents = "agent Lock(g,p) = g.p.Lock<g,p>
+        agent User(g1,p1,g2,p2) = 'g1.'g2.'p2.'p1.User<g1,p1,g2,p2>
+        agent Ordered = Lock<ga,pa> | Lock<gb,pb> | User<ga,pa,gb,pb> | User<ga,pa,gb,pb>
+        agent System = Lock<ga,pa> | Lock<gb,pb> | User<ga,pa,gb,pb> | User<gb,pb,ga,pa>
+        agent Closed = (^g,p)(g.p | 'g.'p)";
+    fs::write(here.join("l.pi"), agents).unwrap();
+    assert!(
+        stdout(&synod(&here, "pi l.pi System")).contains("only if the environment uses the open channels")
+    );
+    let (exit, json) = report(&here, "pi l.pi System");
+    assert_eq!((exit, &json["restricted"]["open_channels"]), (0, &json!(["ga", "gb", "pa", "pb"])));
+    assert_eq!(json["restricted"]["deadlock"]["moves"].as_array().map(Vec::len), Some(2));
+    assert_eq!(report(&here, "pi l.pi Ordered").1["restricted"]["deadlock"], Value::Null);
+    assert_eq!(report(&here, "pi l.pi Closed").1["restricted"]["open_channels"], json!([]));
+}

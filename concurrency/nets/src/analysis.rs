@@ -1,5 +1,5 @@
 //! The questions about a net's behaviour, and which method answers each.
-use crate::{Condition, GoesOn, Net, coverability, liveness, search};
+use crate::{Condition, GoesOn, Net, coverability, extended::Rules, liveness, search};
 
 /// The results of analysing a net. Every verdict is exact, and one that the work did not reach is `None` or `Unknown`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub enum End {
     Complete,
     /// The net is unbounded, and its coverability graph was built.
     Covered,
-    /// The caller stopped the work.
+    /// The caller stopped the work, or the net is unbounded and has extensions that rule out a coverability graph.
     Stopped,
     /// A place got 2³² tokens, or the search found 2³¹ markings.
     Overflow,
@@ -73,8 +73,19 @@ pub struct Pump {
 
 /// Explores the markings breadth first, and builds the coverability graph if the net turns out to be unbounded.
 pub fn analyse(net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -> Analysis {
-    let (mut analysis, graph) = search::search(net, conditions, goes_on);
-    if analysis.end == End::Covered {
+    analyse_with(net, &Rules::default(), conditions, goes_on)
+}
+
+pub(crate) fn analyse_with(
+    net: &Net,
+    rules: &Rules,
+    conditions: &[Condition],
+    goes_on: GoesOn<'_>,
+) -> Analysis {
+    let (mut analysis, graph) = search::search(net, rules, conditions, goes_on);
+    if analysis.end == End::Covered && !rules.is_plain() {
+        analysis.end = End::Stopped;
+    } else if analysis.end == End::Covered {
         coverability::decide(net, conditions, &mut analysis, goes_on);
     }
     let dead = analysis.dead_transitions.as_ref().and_then(|dead| dead.first());
@@ -86,7 +97,7 @@ pub fn analyse(net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -> Anal
         _ => None,
     };
     if analysis.dies.is_none() && analysis.end == End::Complete {
-        match liveness::dying_transition(net, &graph, goes_on) {
+        match liveness::dying_transition(net, rules, &graph, goes_on) {
             Ok(dies) => analysis.dies = dies,
             Err(end) => analysis.end = end,
         }

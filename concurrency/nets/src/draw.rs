@@ -1,5 +1,5 @@
 //! Draws a net as a self-contained SVG image.
-use crate::{Net, pnml::escaped};
+use crate::{Net, extended::Rules, pnml::escaped};
 
 type Point = (f64, f64);
 
@@ -15,20 +15,35 @@ const STYLE: &str = "<style>text{font:12px sans-serif;fill:#111;paint-order:stro
     <marker id=\"head\" viewBox=\"0 0 10 10\" refX=\"10\" refY=\"5\" markerWidth=\"8\" markerHeight=\"8\" \
     orient=\"auto-start-reverse\"><path d=\"M0 0L10 5L0 10z\" fill=\"#667\"/></marker>\n";
 
+const INHIBITOR: &str = "<style>.inhibitor{marker-end:url(#ring)}</style>\n\
+    <marker id=\"ring\" viewBox=\"0 0 10 10\" refX=\"10\" refY=\"5\" markerWidth=\"10\" markerHeight=\"10\" \
+    orient=\"auto\"><circle cx=\"5\" cy=\"5\" r=\"4\" fill=\"#fff\" stroke=\"#667\"/></marker>\n";
+
 impl Net {
     /// Draws the net with this marking, and fills the transitions that the marking enables. An arc in both directions is one dashed
     /// line. The nodes keep the positions of the file if all have different ones, and otherwise stand in layers.
     pub fn to_svg(&self, marking: &[u64]) -> String {
+        self.draw(&Rules::default(), marking)
+    }
+
+    pub(crate) fn draw(&self, rules: &Rules, marking: &[u64]) -> String {
         // Here the places are the first nodes, and the transitions follow.
         let places = self.places.len();
-        let names: Vec<&str> = self
+        let mut names: Vec<String> = self
             .places
             .iter()
-            .map(|it| &*it.name)
-            .chain(self.transitions.iter().map(|it| &*it.name))
+            .map(|it| it.name.clone())
+            .chain(self.transitions.iter().map(|it| it.name.clone()))
             .collect();
+        for (place, capacity) in &rules.capacities {
+            names[*place] += &format!(" (capacity {capacity})");
+        }
+        for (t, priority) in rules.priorities.iter().enumerate().filter(|(_, priority)| **priority > 0) {
+            names[places + t] += &format!(" (priority {priority})");
+        }
+        let is_enabled = rules.enabled(self, marking);
         let widths: Vec<f64> = names.iter().map(|name| CHARACTER * name.chars().count() as f64).collect();
-        let arcs = self.lines();
+        let arcs = self.lines(rules);
         let (points, bend) = match self.positions() {
             Some(points) => (points, 0.0),
             None => (self.layers(&arcs, &widths), 0.25),
@@ -37,16 +52,17 @@ impl Net {
         let (mut low, mut high) = ((f64::MAX, f64::MAX), (f64::MIN, f64::MIN));
         let mut include =
             |(x, y): Point| (low, high) = ((low.0.min(x), low.1.min(y)), (high.0.max(x), high.1.max(y)));
-        for &Line { from, to, weight, is_read } in &arcs {
+        for &Line { from, to, weight, class } in &arcs {
             let (a, b) = (points[from], points[to]);
             // An arc that goes back or skips a layer bends, so that it passes beside the nodes on its way.
             let is_direct = b.1 > a.1 && b.1 - a.1 <= LAYER_HEIGHT;
             let bend = if is_direct { 0.0 } else { bend };
+            // An inhibitor arc often runs beside an ordinary arc between the same nodes, and would hide behind it.
+            let bend = if class == "arc inhibitor" { bend + 0.15 } else { bend };
             let via = ((a.0 + b.0) / 2.0 + bend * (b.1 - a.1), (a.1 + b.1) / 2.0 - bend * (b.0 - a.0));
             let (a, b) = (border(a, via, from < places), border(b, via, to < places));
             let middle = ((a.0 + b.0) / 4.0 + via.0 / 2.0, (a.1 + b.1) / 4.0 + via.1 / 2.0);
             include(middle);
-            let class = if is_read { "arc read" } else { "arc" };
             body += &format!("<path class=\"{class}\" d=\"M{}Q{} {}\"/>\n", pair(a), pair(via), pair(b));
             if weight > 1 {
                 body += &text(middle, "middle", &weight.to_string());
@@ -58,35 +74,44 @@ impl Net {
             body += &match node.checked_sub(places) {
                 None => place((x, y), marking[node]),
                 Some(t) => {
-                    let class = if self.transitions[t].is_enabled(marking) { "node enabled" } else { "node" };
+                    let class = if is_enabled(t) { "node enabled" } else { "node" };
                     let (x, y, side) = (x - RADIUS, y - RADIUS, 2.0 * RADIUS);
                     format!(
                         "<rect class=\"{class}\" x=\"{x:.0}\" y=\"{y:.0}\" width=\"{side}\" height=\"{side}\"/>\n"
                     )
                 }
             };
-            body += &text((x + RADIUS + 4.0, y + 12.0), "name", names[node]);
+            body += &text((x + RADIUS + 4.0, y + 12.0), "name", &names[node]);
         }
         let (x, y, width, height) =
             (low.0 - 20.0, low.1 - 20.0, high.0 - low.0 + 40.0, high.1 - low.1 + 40.0);
+        let inhibitor = if rules.inhibitors.is_empty() { "" } else { INHIBITOR };
         let size = format!("width=\"{width:.0}\" height=\"{height:.0}\"");
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" {size} viewBox=\"{x:.0} {y:.0} {width:.0} {height:.0}\">\n\
-             <title>{}</title>\n{STYLE}<rect x=\"{x:.0}\" y=\"{y:.0}\" {size} fill=\"#fff\"/>\n{body}</svg>\n",
+             <title>{}</title>\n{STYLE}{inhibitor}<rect x=\"{x:.0}\" y=\"{y:.0}\" {size} fill=\"#fff\"/>\n{body}</svg>\n",
             escaped(&self.name)
         )
     }
 
-    fn lines(&self) -> Vec<Line> {
+    fn lines(&self, rules: &Rules) -> Vec<Line> {
         let mut lines = Vec::new();
         for (node, transition) in (self.places.len()..).zip(&self.transitions) {
             for arc in &transition.inputs {
-                let is_read = transition.outputs.contains(arc);
-                lines.push(Line { from: arc.place, to: node, weight: arc.weight, is_read });
+                let class = if transition.outputs.contains(arc) { "arc read" } else { "arc" };
+                lines.push(Line { from: arc.place, to: node, weight: arc.weight, class });
             }
             for arc in transition.outputs.iter().filter(|arc| !transition.inputs.contains(arc)) {
-                lines.push(Line { from: node, to: arc.place, weight: arc.weight, is_read: false });
+                lines.push(Line { from: node, to: arc.place, weight: arc.weight, class: "arc" });
             }
+        }
+        for (t, arc) in &rules.inhibitors {
+            lines.push(Line {
+                from: arc.place,
+                to: self.places.len() + t,
+                weight: arc.weight,
+                class: "arc inhibitor",
+            });
         }
         lines
     }
@@ -149,7 +174,7 @@ struct Line {
     from: usize,
     to: usize,
     weight: u32,
-    is_read: bool,
+    class: &'static str,
 }
 
 fn place((x, y): Point, tokens: u64) -> String {

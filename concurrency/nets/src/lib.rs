@@ -4,10 +4,13 @@
 //! that it is given. [`place_invariants`] and [`transition_invariants`] need no search. [`replay`] fires the events of a recorded
 //! run of two-phase commit on [`models::two_phase_commit`].
 //!
+//! [`ExtendedNet`] reads and analyses nets that may also have inhibitor arcs, capacities and priorities.
+//!
 //! The search is explicit: it stores every reachable marking, and applies no reduction.
 use std::fmt;
 
 mod net;
+mod extended;
 mod pnml;
 mod condition;
 mod analysis;
@@ -22,6 +25,7 @@ mod replay;
 
 pub use analysis::{Analysis, Bound, End, Pump, Reachability, Witness, analyse};
 pub use condition::Condition;
+pub use extended::ExtendedNet;
 pub use invariants::{Invariant, NoInvariants, place_invariants, transition_invariants};
 pub use net::{Arc, Net, Place, Transition};
 pub use replay::{Misfit, Replay, replay};

@@ -2,7 +2,7 @@
 //!
 //! Every firing sequence can be extended into a bottom component of the reachability graph: a strongly connected component that no
 //! firing leaves. A net is therefore live exactly if each bottom component enables every transition somewhere.
-use crate::{End, GoesOn, Net, Witness, search::Graph};
+use crate::{End, GoesOn, Net, Witness, extended::Rules, search::Graph};
 
 const UNVISITED: u32 = 0;
 /// The number of a marking whose component is complete.
@@ -21,6 +21,7 @@ struct Frame {
 /// Finds a transition, and a way into a bottom component that never enables it.
 pub(crate) fn dying_transition(
     net: &Net,
+    rules: &Rules,
     graph: &Graph,
     goes_on: GoesOn<'_>,
 ) -> Result<Option<(usize, Witness)>, End> {
@@ -55,7 +56,7 @@ pub(crate) fn dying_transition(
         if low == numbers[marking] {
             let root = open.iter().rposition(|open| *open as usize == marking).unwrap_or(0);
             let component = &open[root..];
-            if !has_exit && let Some(transition) = never_enabled(net, graph, component) {
+            if !has_exit && let Some(transition) = never_enabled(net, rules, graph, component) {
                 let nearest = component.iter().min().map_or(marking, |nearest| *nearest as usize);
                 return Ok(Some((transition, graph.witness(net, nearest))));
             }
@@ -68,12 +69,13 @@ pub(crate) fn dying_transition(
     Ok(None)
 }
 
-fn never_enabled(net: &Net, graph: &Graph, component: &[u32]) -> Option<usize> {
+fn never_enabled(net: &Net, rules: &Rules, graph: &Graph, component: &[u32]) -> Option<usize> {
     let mut left: Vec<usize> = (0..net.transitions.len()).collect();
     let mut marking = vec![0; net.places.len()];
     for member in component {
         graph.markings.unpack(*member as usize, &mut marking);
-        left.retain(|t| !net.transitions[*t].is_enabled(&marking));
+        let is_enabled = rules.enabled(net, &marking);
+        left.retain(|t| !is_enabled(*t));
         left.first()?;
     }
     left.first().copied()

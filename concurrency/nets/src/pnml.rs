@@ -1,12 +1,19 @@
-//! Reads and writes PNML (ISO/IEC 15909-2), in the grammar `ptnet`.
+//! Reads and writes PNML (ISO/IEC 15909-2), in the grammar `ptnet`. It also reads inhibitor arcs, and the dialect of [`pipe`].
 //!
-//! The reader refuses every element and attribute that it does not know. An extension such as a capacity or a priority changes the
+//! The reader refuses every element and attribute that it does not know. An extension such as a reset arc or a delay changes the
 //! firing rule, so a reader that skipped it would give verdicts about another net.
+mod pipe;
+mod xml;
+
 use std::collections::HashMap;
 
 use roxmltree::{Document, Node};
 
-use crate::{Arc, Net, Place, ReadError, Transition};
+use self::{
+    pipe::Pipe,
+    xml::{MOST_DEPTH, attribute, check_depth, child, error, line_of, tag, text_of},
+};
+use crate::{Arc, ExtendedNet, Net, Place, ReadError, Transition, condition::Names, extended::Rules};
 
 /// The last part of the `type` of a place/transition net: in the standard, in ProM and PM4Py, and in WoPeD.
 const TYPES: [&str; 3] = ["ptnet", "pnmlcoremodel", "ptNetb"];
@@ -20,52 +27,23 @@ const REFUSED: [(&str, &[&str]); 2] = [
     ("timed", &["time", "delay", "interval", "rate", "stochastic", "transport", "tpn"]),
 ];
 
-/// The XML reader recurses into elements, so it needs a limit on their depth.
-const MOST_DEPTH: usize = 100;
-
 impl Net {
     /// Reads a PNML document with one place/transition net. Places and transitions get their `<name>` if all these names differ,
     /// and otherwise their `id`.
     ///
     /// # Errors
-    /// The text is no such document. The error names a coloured or timed net as such.
+    /// The text is no such document. The error names a coloured or timed net as such. A net with inhibitor arcs, capacities or
+    /// priorities needs [`ExtendedNet::from_pnml`].
     pub fn from_pnml(text: &str) -> Result<Net, ReadError> {
-        check_depth(text)?;
-        let document = Document::parse(text).map_err(|error| {
-            use roxmltree::Error::{UnclosedRootNode, UnexpectedEndOfStream};
-            let is_cut = matches!(error, UnclosedRootNode | UnexpectedEndOfStream);
-            let line = if is_cut { text.lines().count().max(1) } else { error.pos().row as usize };
-            ReadError { line, message: format!("this is not well-formed XML: {error}") }
-        })?;
-        let root = document.root_element();
-        let mut nets = root.children().filter(|node| tag(*node) == "net");
-        let Some(net) = nets.next().filter(|_| tag(root) == "pnml") else {
-            return Err(error(root, "this is not PNML: it has no <net> within <pnml>".into()));
-        };
-        if let Some(second) = nets.next() {
-            return Err(error(second, "the file has a second net; give each net a file of its own".into()));
+        let (extended, line) = read(text)?;
+        if extended.rules.is_plain() {
+            return Ok(extended.net);
         }
-        let kind = attribute(net, "type")?;
-        if kind == "P/T net" {
-            return Err(error(
-                net,
-                "this is PIPE's own format, which is not supported; export standard PNML".into(),
-            ));
-        }
-        let kind = kind.trim_end_matches('/').rsplit('/').next().unwrap_or(kind);
-        if !TYPES.contains(&kind) {
-            return Err(refusal(net, kind, &format!("the net type `{kind}`")));
-        }
-        let name = name_of(net).or(net.attribute("id")).unwrap_or("net");
-        let mut reader = Reader { net: Net::new(name), ..Reader::default() };
-        reader.page(net)?;
-        if reader.net.places.is_empty() && reader.net.transitions.is_empty() {
-            return Err(error(net, "the net has no <place> and no <transition>".into()));
-        }
-        for arc in std::mem::take(&mut reader.arcs) {
-            reader.arc(arc)?;
-        }
-        Ok(reader.named())
+        let kinds = extended.extensions().join(" and ");
+        Err(ReadError {
+            line,
+            message: format!("a `Net` cannot hold {kinds}; read the file with `ExtendedNet::from_pnml`"),
+        })
     }
 
     /// Writes the net as PNML, without positions.
@@ -100,6 +78,53 @@ impl Net {
     }
 }
 
+impl ExtendedNet {
+    /// Reads what [`Net::from_pnml`] reads, and also inhibitor arcs, and the capacities and priorities of PIPE.
+    ///
+    /// # Errors
+    /// The text is no such document. The error names a coloured or timed net as such.
+    pub fn from_pnml(text: &str) -> Result<ExtendedNet, ReadError> {
+        Ok(read(text)?.0)
+    }
+}
+
+/// Returns the net, and the line in which it begins.
+fn read(text: &str) -> Result<(ExtendedNet, usize), ReadError> {
+    check_depth(text)?;
+    let document = Document::parse(text).map_err(|error| {
+        use roxmltree::Error::{UnclosedRootNode, UnexpectedEndOfStream};
+        let is_cut = matches!(error, UnclosedRootNode | UnexpectedEndOfStream);
+        let line = if is_cut { text.lines().count().max(1) } else { error.pos().row as usize };
+        ReadError { line, message: format!("this is not well-formed XML: {error}") }
+    })?;
+    let root = document.root_element();
+    let mut nets = root.children().filter(|node| tag(*node) == "net");
+    let Some(net) = nets.next().filter(|_| tag(root) == "pnml") else {
+        return Err(error(root, "this is not PNML: it has no <net> within <pnml>".into()));
+    };
+    if let Some(second) = nets.next() {
+        return Err(error(second, "the file has a second net; give each net a file of its own".into()));
+    }
+    let pipe = pipe::is_recognised(net).then(|| Pipe::new(net)).transpose()?;
+    if pipe.is_none() {
+        let kind = attribute(net, "type")?;
+        let kind = kind.trim_end_matches('/').rsplit('/').next().unwrap_or(kind);
+        if !TYPES.contains(&kind) {
+            return Err(refusal(net, kind, &format!("the net type `{kind}`")));
+        }
+    }
+    let name = name_of(net).or(net.attribute("id")).unwrap_or("net");
+    let mut reader = Reader { net: Net::new(name), pipe, ..Reader::default() };
+    reader.page(net)?;
+    if reader.net.places.is_empty() && reader.net.transitions.is_empty() {
+        return Err(error(net, "the net has no <place> and no <transition>".into()));
+    }
+    for arc in std::mem::take(&mut reader.arcs) {
+        reader.arc(arc)?;
+    }
+    Ok((reader.finish(), line_of(net)))
+}
+
 #[derive(Clone, Copy)]
 enum Named<'a> {
     Place(usize),
@@ -116,6 +141,12 @@ struct Reader<'a> {
     names: Vec<(&'a str, Named<'a>)>,
     /// An arc may come before its ends, so arcs are read last.
     arcs: Vec<Node<'a, 'a>>,
+    pipe: Option<Pipe<'a>>,
+    /// The ids of places and references, in the order of the file.
+    place_ids: Vec<&'a str>,
+    inhibitors: Vec<(usize, Arc)>,
+    capacities: Vec<(usize, u32)>,
+    priorities: Vec<u32>,
 }
 
 impl<'a> Reader<'a> {
@@ -129,6 +160,7 @@ impl<'a> Reader<'a> {
                     return Err(error(node, "subprocesses are not supported; export one flat net".into()));
                 }
                 other if IGNORED.contains(&other) => {}
+                other if self.pipe.is_some() && pipe::OF_NETS.contains(&other) => {}
                 other => return Err(refusal(node, other, &format!("<{other}>"))),
             }
         }
@@ -140,13 +172,28 @@ impl<'a> Reader<'a> {
         let (name, position) = (id.to_owned(), position_of(node));
         let named = match tag(node) {
             "place" => {
-                has_only(node, &["id", "initialMarking"])?;
-                let tokens = number(node, "initialMarking", 0)?;
+                has_only(
+                    node,
+                    if self.pipe.is_some() { &pipe::OF_PLACES } else { &["id", "initialMarking"] },
+                )?;
+                let is_unmarked = self.is_left_empty(node, "initialMarking");
+                let tokens = if is_unmarked { 0 } else { self.number(node, "initialMarking", 0)? };
+                match self.number(node, "capacity", 0)? {
+                    0 => {}
+                    most if most >= tokens => self.capacities.push((self.net.places.len(), most)),
+                    most => {
+                        return Err(error(
+                            node,
+                            format!("`{id}` has {tokens} tokens and the capacity {most}; raise the capacity"),
+                        ));
+                    }
+                }
                 self.net.places.push(Place { name, tokens, position });
                 Named::Place(self.net.places.len() - 1)
             }
             "transition" => {
-                has_only(node, &["id"])?;
+                has_only(node, if self.pipe.is_some() { &pipe::OF_TRANSITIONS } else { &["id"] })?;
+                self.priorities.push(self.pipe.as_ref().map_or(Ok(0), |pipe| pipe.priority(node))?);
                 self.net.transitions.push(Transition { name, inputs: vec![], outputs: vec![], position });
                 Named::Transition(self.net.transitions.len() - 1)
             }
@@ -155,6 +202,7 @@ impl<'a> Reader<'a> {
                 Named::Reference(attribute(node, "ref")?)
             }
         };
+        self.place_ids.extend(Some(id).filter(|_| !matches!(named, Named::Transition(_))));
         self.names.extend(name_of(node).map(|name| (name, named)));
         match self.ids.insert(id, named) {
             Some(_) => Err(error(node, format!("the id `{id}` is used twice"))),
@@ -163,14 +211,19 @@ impl<'a> Reader<'a> {
     }
 
     fn arc(&mut self, arc: Node<'a, 'a>) -> Result<(), ReadError> {
-        let labels = arc.children().filter(|node| ["type", "arctype"].contains(&tag(*node)));
-        let kinds = labels.map(|label| label.attribute("value").or(text_of(label)).unwrap_or("unnamed"));
-        if let Some(kind) = kinds.chain(arc.attribute("type")).find(|kind| *kind != "normal") {
-            return Err(refusal(arc, kind, &format!("an arc of the type `{kind}`")));
-        }
-        has_only(arc, &["id", "source", "target", "type", "arctype", "inscription"])?;
-        let weight = number(arc, "inscription", 1)?;
+        let is_inhibitor = is_inhibitor(arc)?;
+        let standard = ["id", "source", "target", "type", "arctype", "inscription"];
+        has_only(arc, if self.pipe.is_some() { &pipe::OF_ARCS } else { &standard })?;
+        let is_unweighted = is_inhibitor && self.is_left_empty(arc, "inscription");
+        let weight = if is_unweighted { 1 } else { self.number(arc, "inscription", 1)? };
         let (place, arcs) = match (self.end(arc, "source")?, self.end(arc, "target")?) {
+            (Named::Place(place), Named::Transition(t)) if is_inhibitor => {
+                self.inhibitors.push((t, Arc { place, weight }));
+                return Ok(());
+            }
+            _ if is_inhibitor => {
+                return Err(error(arc, "an inhibitor arc must lead from a place to a transition".into()));
+            }
             (Named::Place(place), Named::Transition(t)) => (place, &mut self.net.transitions[t].inputs),
             (Named::Transition(t), Named::Place(place)) => (place, &mut self.net.transitions[t].outputs),
             _ => return Err(error(arc, "an arc must join a place and a transition".into())),
@@ -185,6 +238,36 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
+    /// PIPE writes an empty label for a place without tokens, and for the weight of an inhibitor arc.
+    fn is_left_empty(&self, node: Node<'_, '_>, label: &str) -> bool {
+        let labels = node.children().filter(|child| tag(*child) == label);
+        let mut texts = labels.flat_map(|label| label.descendants()).filter(Node::is_text);
+        self.pipe.is_some() && texts.all(|it| it.text().is_some_and(|text| text.trim().is_empty()))
+    }
+
+    /// Reads a label with a number. The default is also the least value: no token in a place, and weight 1 for an arc.
+    fn number(&mut self, node: Node<'a, 'a>, label: &str, default: u32) -> Result<u32, ReadError> {
+        let mut labels = node.children().filter(|child| tag(*child) == label);
+        let Some(element) = labels.next() else { return Ok(default) };
+        if let Some(second) = labels.next() {
+            return Err(error(second, format!("<{label}> is given twice")));
+        }
+        let text = text_of(element).unwrap_or_default();
+        let (count, inner) = match &mut self.pipe {
+            Some(pipe) => (pipe.count(element, text)?, "value"),
+            None => (text, "text"),
+        };
+        count.parse().ok().filter(|number| *number >= default).ok_or_else(|| {
+            let most = u32::MAX;
+            error(
+                element,
+                format!(
+                    "<{label}> needs a <{inner}> with a whole number from {default} to {most}, not `{text}`"
+                ),
+            )
+        })
+    }
+
     fn end(&self, arc: Node<'a, 'a>, end: &str) -> Result<Named<'a>, ReadError> {
         let mut id = attribute(arc, end)?;
         for _ in 0..MOST_DEPTH {
@@ -197,7 +280,23 @@ impl<'a> Reader<'a> {
         Err(error(arc, format!("the references from the arc's {end} form a cycle")))
     }
 
-    fn named(mut self) -> Net {
+    /// The place that a node is, or refers to.
+    fn place(&self, named: Named<'a>) -> Option<usize> {
+        let referred = |named: &Named<'a>| {
+            if let Named::Reference(id) = named { self.ids.get(id).copied() } else { None }
+        };
+        match std::iter::successors(Some(named), referred).take(MOST_DEPTH).last() {
+            Some(Named::Place(place)) => Some(place),
+            _ => None,
+        }
+    }
+
+    fn finish(mut self) -> ExtendedNet {
+        let of_place = |(word, named): (&str, Named<'a>)| Some((word.to_owned(), self.place(named)?));
+        let names = Names {
+            names: self.names.iter().copied().filter_map(of_place).collect(),
+            ids: self.place_ids.iter().map(|id| (*id, self.ids[id])).filter_map(of_place).collect(),
+        };
         let (mut places, mut transitions) = (HashMap::new(), HashMap::new());
         for (name, named) in self.names {
             match named {
@@ -215,42 +314,9 @@ impl<'a> Reader<'a> {
                 }
             }
         }
-        self.net
+        let rules = Rules::new(&self.net, self.inhibitors, self.capacities, self.priorities);
+        ExtendedNet { net: self.net, rules, names }
     }
-}
-
-fn check_depth(text: &str) -> Result<(), ReadError> {
-    let (mut depth, mut rest) = (0usize, text);
-    while let Some((_, inside)) = rest.split_once('<') {
-        let ends = [("!--", "-->"), ("![CDATA[", "]]>"), ("?", "?>")];
-        if let Some((start, end)) = ends.iter().find(|(start, _)| inside.starts_with(start)) {
-            rest = inside[start.len()..].split_once(end).map_or("", |(_, after)| after);
-            continue;
-        }
-        // A `>` within quotes does not end the tag.
-        let mut quote = None;
-        let end = inside.bytes().position(|byte| {
-            if quote == Some(byte) || quote.is_none() && b"\"'".contains(&byte) {
-                quote = quote.xor(Some(byte));
-            }
-            byte == b'>' && quote.is_none()
-        });
-        let tag;
-        (tag, rest) = inside.split_at(end.unwrap_or(inside.len()));
-        depth = if tag.starts_with('/') {
-            depth.saturating_sub(1)
-        } else {
-            depth + usize::from(!tag.ends_with('/'))
-        };
-        if depth > MOST_DEPTH {
-            let line = text[..text.len() - rest.len()].lines().count();
-            return Err(ReadError {
-                line,
-                message: format!("elements are nested more than {MOST_DEPTH} deep"),
-            });
-        }
-    }
-    Ok(())
 }
 
 fn has_only(node: Node<'_, '_>, known: &[&str]) -> Result<(), ReadError> {
@@ -260,9 +326,9 @@ fn has_only(node: Node<'_, '_>, known: &[&str]) -> Result<(), ReadError> {
             return Err(refusal(child, name, &format!("<{name}>")));
         }
     }
-    // The reader takes these only as elements, so it would miss their values as attributes.
+    // The reader takes all others only as elements, so it would miss their values as attributes.
     let is_known =
-        |name: &str| known.contains(&name) && !["initialMarking", "inscription", "arctype"].contains(&name);
+        |name: &str| known.contains(&name) && ["id", "ref", "source", "target", "type"].contains(&name);
     match node.attributes().map(|attribute| attribute.name()).find(|name| !is_known(name)) {
         Some(name) => Err(refusal(node, name, &format!("the attribute `{name}`"))),
         None => Ok(()),
@@ -278,21 +344,28 @@ fn refusal(node: Node<'_, '_>, name: &str, what: &str) -> ReadError {
     error(node, message + "; export a plain place/transition net (the PNML type `ptnet`)")
 }
 
-/// Reads a label with a number. The default is also the least value: no token in a place, and weight 1 for an arc.
-fn number(node: Node<'_, '_>, label: &str, default: u32) -> Result<u32, ReadError> {
-    let mut labels = node.children().filter(|child| tag(*child) == label);
-    let Some(element) = labels.next() else { return Ok(default) };
-    if let Some(second) = labels.next() {
-        return Err(error(second, format!("<{label}> is given twice")));
+/// Editors give the type of an arc as an attribute, as `<type value="…"/>`, or as `<arctype>`.
+fn is_inhibitor(arc: Node<'_, '_>) -> Result<bool, ReadError> {
+    let labels = arc.children().filter(|node| ["type", "arctype"].contains(&tag(*node)));
+    let kinds = labels.map(|label| label.attribute("value").or(text_of(label)).unwrap_or("unnamed"));
+    let kinds: Vec<&str> = kinds.chain(arc.attribute("type")).collect();
+    if let Some(kind) = kinds.iter().find(|kind| !["normal", "inhibitor"].contains(kind)) {
+        return Err(refusal(arc, kind, &format!("an arc of the type `{kind}`")));
     }
-    let text = text_of(element).unwrap_or_default();
-    text.parse().ok().filter(|number| *number >= default).ok_or_else(|| {
-        let most = u32::MAX;
-        error(
-            element,
-            format!("<{label}> needs a <text> with a whole number from {default} to {most}, not `{text}`"),
-        )
-    })
+    let is_inhibitor = kinds.contains(&"inhibitor");
+    let in_tool =
+        arc.children().filter(|node| tag(*node) == "toolspecific").flat_map(|node| node.descendants());
+    let mut words =
+        in_tool.flat_map(|node| node.attributes().map(|it| it.value()).chain(node.text()).chain([tag(node)]));
+    if is_inhibitor && kinds.contains(&"normal")
+        || !is_inhibitor && words.any(|word| word.trim().eq_ignore_ascii_case("inhibitor"))
+    {
+        return Err(error(
+            arc,
+            "this arc is marked both as normal and as an inhibitor; give it one <type value=\"…\"/>".into(),
+        ));
+    }
+    Ok(is_inhibitor)
 }
 
 fn position_of(node: Node<'_, '_>) -> Option<(f64, f64)> {
@@ -303,27 +376,6 @@ fn position_of(node: Node<'_, '_>) -> Option<(f64, f64)> {
 
 fn name_of<'a>(node: Node<'a, 'a>) -> Option<&'a str> {
     text_of(child(node, "name")?).filter(|name| !name.is_empty())
-}
-
-/// A comment within `<text>` would split the text in two, so such a label counts as having none.
-fn text_of<'a>(label: Node<'a, 'a>) -> Option<&'a str> {
-    child(label, "text").filter(|text| text.children().count() == 1)?.text().map(str::trim)
-}
-
-fn child<'a>(node: Node<'a, 'a>, name: &str) -> Option<Node<'a, 'a>> {
-    node.children().find(|child| tag(*child) == name)
-}
-
-fn attribute<'a>(node: Node<'a, 'a>, name: &str) -> Result<&'a str, ReadError> {
-    node.attribute(name).ok_or_else(|| error(node, format!("<{}> needs the attribute `{name}`", tag(node))))
-}
-
-fn tag<'a>(node: Node<'a, 'a>) -> &'a str {
-    node.tag_name().name()
-}
-
-fn error(node: Node<'_, '_>, message: String) -> ReadError {
-    ReadError { line: node.document().text_pos_at(node.range().start).row as usize, message }
 }
 
 pub(crate) fn escaped(text: &str) -> String {

@@ -1,5 +1,8 @@
 //! The breadth-first search of the reachable markings.
-use crate::{Analysis, Bound, Condition, End, GoesOn, Net, Pump, Reachability, Witness, markings::Markings};
+use crate::{
+    Analysis, Bound, Condition, End, GoesOn, Net, Pump, Reachability, Witness, extended::Rules,
+    markings::Markings,
+};
 
 /// The search of an unbounded net would never end. It goes on to this many markings, because they may hold a deadlock or a witness.
 const MARKINGS_IF_UNBOUNDED: usize = 50_000;
@@ -19,11 +22,16 @@ pub(crate) struct Graph {
 }
 
 /// Fills in all that the explored markings show. The end is [`End::Covered`] if the coverability graph has to show the rest.
-pub(crate) fn search(net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -> (Analysis, Graph) {
+pub(crate) fn search(
+    net: &Net,
+    rules: &Rules,
+    conditions: &[Condition],
+    goes_on: GoesOn<'_>,
+) -> (Analysis, Graph) {
     let most = net.places.iter().map(|place| place.tokens).max().unwrap_or(0);
     let mut bits = (most.max(1).ilog2() as usize + 1).next_power_of_two();
     loop {
-        let (analysis, graph) = search_with(bits, net, conditions, goes_on);
+        let (analysis, graph) = search_with(bits, net, rules, conditions, goes_on);
         if analysis.end != End::Overflow || bits == 32 || graph.markings.len() >= Markings::MOST {
             return (analysis, graph);
         }
@@ -32,7 +40,13 @@ pub(crate) fn search(net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -
     }
 }
 
-fn search_with(bits: usize, net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -> (Analysis, Graph) {
+fn search_with(
+    bits: usize,
+    net: &Net,
+    rules: &Rules,
+    conditions: &[Condition],
+    goes_on: GoesOn<'_>,
+) -> (Analysis, Graph) {
     let effects: Vec<_> = net.transitions.iter().map(|transition| transition.effect()).collect();
     let adds_tokens: Vec<_> =
         effects.iter().map(|effect| effect.iter().map(|it| it.1).sum::<i64>() > 0).collect();
@@ -47,6 +61,7 @@ fn search_with(bits: usize, net: &Net, conditions: &[Condition], goes_on: GoesOn
     let (mut deadlocks, mut deadlock, mut found) = (0, None, vec![None; conditions.len()]);
     let (mut pump, mut comparisons) = (None, FREE_COMPARISONS);
     let (capacity, mut current) = (graph.markings.capacity(), 0);
+    let is_plain = rules.is_plain();
     let end = 'search: loop {
         match graph.parents.len() {
             all if all == current => break End::Complete,
@@ -65,8 +80,10 @@ fn search_with(bits: usize, net: &Net, conditions: &[Condition], goes_on: GoesOn
                 *found = Some(current);
             }
         }
+        let is_enabled = rules.enabled(net, &marking);
         for (t, transition) in net.transitions.iter().enumerate() {
-            if !transition.is_enabled(&marking) {
+            // Most nets have no rules, and this loop takes much of their time.
+            if !transition.is_enabled(&marking) || !is_plain && !is_enabled(t) {
                 continue;
             }
             has_fired[t] = true;
@@ -84,7 +101,7 @@ fn search_with(bits: usize, net: &Net, conditions: &[Condition], goes_on: GoesOn
                 comparisons += 1;
                 // A cycle that pumps has a transition that adds tokens.
                 if adds_tokens[t] && pump.is_none() && comparisons > 0 {
-                    pump = graph.pump(net, successor as usize, &mut comparisons);
+                    pump = graph.pump(net, rules, successor as usize, &mut comparisons);
                 }
                 // The successors of one marking alone can pass the memory limit.
                 let all = graph.parents.len();
@@ -148,20 +165,28 @@ impl Graph {
         Witness { firings, marking }
     }
 
-    /// Looks for an ancestor that this marking covers. The two differ, so the firings between them can repeat for ever.
-    fn pump(&self, net: &Net, last: usize, comparisons: &mut isize) -> Option<Pump> {
+    /// Looks for an ancestor that this marking covers. The two differ, so the firings between them can repeat for ever, unless
+    /// the rules forbid that.
+    fn pump(&self, net: &Net, rules: &Rules, last: usize, comparisons: &mut isize) -> Option<Pump> {
         let (mut later, mut earlier) = (vec![0; net.places.len()], vec![0; net.places.len()]);
         self.markings.unpack(last, &mut later);
-        let (mut at, mut length) = (last, 0);
+        // The rules need only the set of the transitions since the ancestor.
+        let (mut at, mut length, mut fired) = (last, 0, Vec::new());
         while at != 0 {
+            if !rules.is_plain() && !fired.contains(&(self.parents[at].1 as usize)) {
+                fired.push(self.parents[at].1 as usize);
+            }
             (at, length) = (self.parents[at].0 as usize, length + 1);
             *comparisons -= 1;
             self.markings.unpack(at, &mut earlier);
             if later.iter().zip(&earlier).all(|(later, earlier)| later >= earlier) {
-                let mut prefix = self.witness(net, last).firings;
-                let cycle = prefix.split_off(prefix.len() - length);
-                let places = (0..later.len()).filter(|place| later[*place] > earlier[*place]).collect();
-                return Some(Pump { prefix, cycle, places });
+                let places: Vec<_> =
+                    (0..later.len()).filter(|place| later[*place] > earlier[*place]).collect();
+                if rules.can_repeat(net, &fired, &places) {
+                    let mut prefix = self.witness(net, last).firings;
+                    let cycle = prefix.split_off(prefix.len() - length);
+                    return Some(Pump { prefix, cycle, places });
+                }
             }
         }
         None

@@ -2,6 +2,7 @@
 mod analysis;
 mod random;
 mod pnml;
+mod extended;
 mod replay;
 
 use synod_concurrency_nets::{Analysis, Condition, Net, analyse};

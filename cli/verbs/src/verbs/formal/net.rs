@@ -8,7 +8,7 @@ use anyhow::anyhow;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 use synod_concurrency_nets::{
-    Condition, Invariant, Net, NoInvariants, models, place_invariants, transition_invariants,
+    ExtendedNet, Invariant, Net, NoInvariants, models, place_invariants, transition_invariants,
 };
 
 use super::{Limits, Report, Watch, counted, mistake_in, read_model};
@@ -31,12 +31,13 @@ Examples:
   synod net --replay trace.jsonl                     replay a trace of `synod run 2pc --whole` on a net of the protocol
 
 A condition compares sums of places with numbers (<, <=, =, >=, >), and commas join comparisons that must all hold. A place alone
-means that it has a token. concurrency/nets/README.md is the manual, and concurrency/nets/models/ has nets.";
+means that it has a token. A place goes by its name or its id; where that is ambiguous, write name:p3 or id:p3.
+concurrency/nets/README.md is the manual, and concurrency/nets/models/ has nets.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct NetArgs {
-    /// A place/transition net in PNML
+    /// A place/transition net in PNML or from PIPE, with or without inhibitor arcs
     #[arg(value_name = "FILE", required_unless_present = "replay")]
     file: Option<PathBuf>,
 
@@ -92,17 +93,17 @@ const SOME_STEPS: usize = 2_000;
 
 pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
     let Some(file) = &args.file else { return replay(args, args.replay.as_deref().unwrap_or(Path::new(""))) };
-    let net = Net::from_pnml(&read_model(file)?).map_err(|error| mistake_in(file, &error))?;
+    let extended = ExtendedNet::from_pnml(&read_model(file)?).map_err(|error| mistake_in(file, &error))?;
+    let (net, extensions) = (extended.underlying(), extended.extensions());
     let mut conditions = Vec::new();
     for (flag, texts) in [("--reach", &args.reach), ("--never", &args.never)] {
         for text in texts {
             conditions.push(
-                Condition::parse(&net, text)
-                    .map_err(|why| Failure::usage(anyhow!("{flag} '{text}': {why}")))?,
+                extended.condition(text).map_err(|why| Failure::usage(anyhow!("{flag} '{text}': {why}")))?,
             );
         }
     }
-    draw(args, &net, &net.initial_marking())?;
+    draw(args, || extended.to_svg(&net.initial_marking()))?;
     let (places, transitions) = (net.places.len() as u64, net.transitions.len() as u64);
     let mut report = Report::new(&format!(
         "{}: {}, {}",
@@ -110,15 +111,20 @@ pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
         counted(places, "place"),
         counted(transitions, "transition")
     ));
-    report.json = json!({ "net": net.name, "places": places, "transitions": transitions });
+    report.json =
+        json!({ "net": net.name, "places": places, "transitions": transitions, "extensions": extensions });
+    if !extensions.is_empty() {
+        report.row("extensions", &extensions.join(", "));
+    }
     let mut watch = Watch::new(&args.limits);
     if !args.invariants {
-        let analysis = synod_concurrency_nets::analyse(&net, &conditions, &mut |states, bytes| {
-            watch.goes_on(states, bytes)
-        });
-        behaviour::report(&net, &analysis, args, &mut report);
+        let analysis = extended.analyse(&conditions, &mut |states, bytes| watch.goes_on(states, bytes));
+        behaviour::report(&extended, &analysis, args, &mut report);
     }
-    invariants(&net, args.invariants, &mut watch, &mut report);
+    invariants(net, args.invariants, &mut watch, &mut report);
+    if !extensions.is_empty() {
+        report.row("", "the invariants follow from the ordinary arcs: each sum holds, but a T-invariant may be unable to fire");
+    }
     Ok(watch.finish(report, args.json))
 }
 
@@ -207,7 +213,7 @@ fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
             }
         }
         let net = models::two_phase_commit(2);
-        draw(args, &net, &net.initial_marking())?;
+        draw(args, || net.to_svg(&net.initial_marking()))?;
         return Ok(watch.finish(report, args.json));
     };
     let why = match misfit.lacks.is_empty() {
@@ -231,11 +237,11 @@ fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
         "line": line, "transaction": transaction, "transition": transition, "lacks": misfit.lacks,
         "marking": marking, "participants": misfit.participants,
     });
-    draw(args, &misfit.net, &misfit.marking)?;
+    draw(args, || misfit.net.to_svg(&misfit.marking))?;
     Ok(watch.finish(report, args.json))
 }
 
-fn draw(args: &NetArgs, net: &Net, marking: &[u64]) -> Result<(), Failure> {
+fn draw(args: &NetArgs, svg: impl FnOnce() -> String) -> Result<(), Failure> {
     let Some(out) = &args.svg else { return Ok(()) };
     let target = fs::canonicalize(out).ok();
     if target.is_some()
@@ -243,7 +249,7 @@ fn draw(args: &NetArgs, net: &Net, marking: &[u64]) -> Result<(), Failure> {
     {
         return Err(Failure::usage(anyhow!("--svg {}: this is the input; name another file", out.display())));
     }
-    fs::write(out, net.to_svg(marking)).map_err(|error| {
+    fs::write(out, svg()).map_err(|error| {
         Failure::environment(anyhow!("--svg {}: it cannot be written: {error}", out.display()))
     })
 }

@@ -1,13 +1,19 @@
 //! Reports what the search has found out about a net.
 use serde_json::{Value, json};
-use synod_concurrency_nets::{Analysis, Bound, End, Net, Reachability, Witness};
+use synod_concurrency_nets::{Analysis, Bound, End, ExtendedNet, Net, Reachability, Witness};
 
 use super::{NetArgs, Property, Report, counted};
 
 /// The text shortens a list of places or transitions to this many. A firing sequence is always whole.
 const MOST_NAMES: usize = 12;
 
-pub(super) fn report(net: &Net, analysis: &Analysis, args: &NetArgs, report: &mut Report) {
+pub(super) fn report(extended: &ExtendedNet, analysis: &Analysis, args: &NetArgs, report: &mut Report) {
+    let (net, extensions) = (extended.underlying(), extended.extensions());
+    let not_checked = (analysis.pump.is_some() && !extensions.is_empty()).then(|| {
+        format!("the net is unbounded, and a coverability graph is unsound with {}", extensions.join(" and "))
+    });
+    let unknown = not_checked.as_ref().map_or("unknown".to_owned(), |why| format!("not checked: {why}"));
+    report.json["not_checked"] = not_checked.into();
     let is_default = args.check.is_empty() && args.reach.is_empty() && args.never.is_empty();
     let required = if is_default { &[Property::DeadlockFree, Property::Bounded][..] } else { &args.check };
     state_space(analysis, report);
@@ -20,7 +26,7 @@ pub(super) fn report(net: &Net, analysis: &Analysis, args: &NetArgs, report: &mu
     ];
     for (property, name, (holds, lines)) in properties {
         report.json["properties"][name] = holds.into();
-        let answer = holds.map_or("unknown", |holds| if holds { "yes" } else { "no" });
+        let answer = holds.map_or(&*unknown, |holds| if holds { "yes" } else { "no" });
         let text = lines.first().map_or(answer.to_owned(), |first| format!("{answer}: {first}"));
         if required.contains(&property) {
             report.check(name, holds, &text);
@@ -34,7 +40,7 @@ pub(super) fn report(net: &Net, analysis: &Analysis, args: &NetArgs, report: &mu
     let mut all = Vec::new();
     for ((kind, text), answer) in asked.zip(&analysis.conditions) {
         let (is_reachable, lines, witness) = reachability(net, answer);
-        let word = is_reachable.map_or("unknown", |is| if is { "reachable" } else { "unreachable" });
+        let word = is_reachable.map_or(&*unknown, |is| if is { "reachable" } else { "unreachable" });
         report.check(kind, is_reachable.map(|is| is == (kind == "reach")), &format!("{text}: {word}"));
         lines.iter().for_each(|line| report.row("", line));
         all.push(json!({ "kind": kind, "condition": text, "reachable": is_reachable, "witness": witness }));
