@@ -45,6 +45,8 @@ pub use synod_linearizability_core::{
     Alarm, Call, Checked, Model, Monitor, Options, OrderError, check, check_how_far, check_model, generate,
     html, model, verify, verify_model,
 };
+#[doc(hidden)]
+pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion};
 pub use synod_linearizability_histories::{
     DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Recording,
     Return, UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,

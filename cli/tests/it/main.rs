@@ -13,6 +13,7 @@ mod measure;
 mod typed;
 mod said;
 mod lin;
+mod lin_keys;
 mod histories;
 mod consistency;
 mod transactions;

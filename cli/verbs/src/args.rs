@@ -302,6 +302,7 @@ Examples:
   synod lin --consistency causal h.jsonl          check a weaker consistency model
   synod lin --consistency read-committed t.jsonl  transactions on lists or registers, as in Elle
   synod lin --initial 0 history.edn               registers that start at 0 instead of nil
+  synod lin --key path h.csv                      the column `path` names the object
   synod lin --json *.jsonl                        print the results as JSON
   synod lin h.jsonl --html h.html                 an HTML timeline that shows where the search failed
 
@@ -341,6 +342,14 @@ pub(crate) struct LinArgs {
     /// '{0 100, 1 0}' sets accounts one by one [default: inferred from the reads in Jepsen histories, otherwise 10]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial: Option<String>,
+
+    /// The column or member that names the object of an operation, besides one called `key`. Separate several by commas
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    pub key: Vec<String>,
+
+    /// A column or member that is no part of the key, so that it is ignored even if it would change the verdict
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    pub not_key: Vec<String>,
 
     /// Time limit for each file; after it the verdict is unknown
     #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]

@@ -3,6 +3,7 @@ pub(crate) mod consistency;
 mod details;
 mod hints;
 mod input;
+mod keys;
 mod operations;
 mod refusal;
 pub(crate) mod transactions;
@@ -38,6 +39,10 @@ pub(crate) fn lin(args: &LinArgs) -> Exit {
         eprintln!("error: --html shows linearizability; leave out --consistency, or leave out --html");
         return Exit::Usage;
     }
+    if let Some(name) = keys::declared(args).contradiction() {
+        eprintln!("error: --key and --not-key both name `{name}`; leave one of them out");
+        return Exit::Usage;
+    }
     let judged = judge(args);
     if args.json {
         println!("{:#}", json(&judged));
@@ -51,16 +56,19 @@ pub(crate) fn lin(args: &LinArgs) -> Exit {
             first.path.display()
         );
     }
-    for Judged { path, notes: Notes { unread_columns, .. }, .. } in &judged {
-        if !unread_columns.is_empty() {
+    for Judged { path, judgement, notes: Notes { unread_columns, .. } } in &judged {
+        if !unread_columns.is_empty() && !matches!(judgement, Err(Refusal::MayBeKey(_))) {
             let (path, columns) = (path.display(), unread_columns.join(", "));
             eprintln!("note: {path}: these columns were ignored: {columns}");
         }
     }
     for Judged { path, judgement, .. } in &judged {
-        if let Ok(Subject::Operations(found)) = judgement {
-            found.remarks().iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
-        }
+        let remarks = match judgement {
+            Ok(Subject::Operations(found)) => found.remarks(),
+            Ok(Subject::Transactions(found)) => found.remarks(),
+            Err(_) => &[],
+        };
+        remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
     }
     if let (Some(page), [Judged { judgement: Ok(Subject::Operations(found)), .. }]) =
         (&args.html, &judged[..])
@@ -145,6 +153,8 @@ fn judge_file(path: &Path, args: &LinArgs, options: &Options, notes: &mut Notes)
         judge_transactions(&text, args, options).map(Subject::Transactions)
     } else {
         notes.unread_columns = Format::unread_columns(&text);
+        let declared = keys::declared(args);
+        notes.unread_columns.retain(|name| !declared.declares(name));
         operations::Judgement::of(path, &text, args, options).map(Subject::Operations)
     }
 }
@@ -202,7 +212,7 @@ fn judge_transactions(
         ));
     }
     let initial = args.initial.as_deref().map(operations::initial);
-    transactions::Judgement::of(text, model, initial, options).map_err(Refusal::MalformedTransactions)
+    transactions::Judgement::of(text, model, initial, keys::declared(args), options)
 }
 
 impl Judged {

@@ -289,6 +289,14 @@ impl HistoryError {
         Self::NoOperation { line, reason }
     }
 
+    /// The field that was refused as not understood, if nothing about its name says that it is no key.
+    #[doc(hidden)]
+    pub fn possible_key(&self) -> Option<&str> {
+        let Self::NoOperation { reason, .. } = self else { return None };
+        let (field, _) = reason.strip_prefix('`')?.split_once("` of this `")?;
+        Some(field).filter(|field| crate::format::fields::may_be_key(field))
+    }
+
     /// An error about the client that the file calls so.
     pub(crate) fn of_client(name: String, error: impl FnOnce(u64) -> Self) -> Self {
         match name.parse() {

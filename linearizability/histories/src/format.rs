@@ -14,6 +14,7 @@ mod http;
 mod jepsen;
 pub(crate) mod json;
 mod jsonl;
+pub(crate) mod keys;
 mod latency;
 mod porcupine;
 pub(crate) mod recorder;
@@ -24,7 +25,8 @@ pub(crate) mod times;
 
 use std::{fmt, str::FromStr};
 
-use crate::{DataType, History, HistoryBuilder, HistoryError, Value};
+use self::keys::{Columns, KeyColumns};
+use crate::{DataType, History, HistoryBuilder, HistoryError, Value, symbol::Symbol};
 
 /// How a history is written down.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -184,7 +186,28 @@ impl History {
     /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
     /// ```
     pub fn read(text: &str, options: &ReadOptions) -> Result<History, HistoryError> {
-        let builder = options.builder();
+        Self::read_into(options.builder(), text, options)
+    }
+
+    /// Reads a history with these key columns, and returns its unread columns. The caller must find out whether one of them is a
+    /// key, so this does not refuse a column such as `bucket` for its name.
+    #[doc(hidden)]
+    pub fn read_with_columns(
+        text: &str,
+        options: &ReadOptions,
+        declared: KeyColumns,
+    ) -> Result<(History, Columns), HistoryError> {
+        let mut history = Self::read_into(options.builder().with_columns(declared), text, options)?;
+        let columns = history.take_columns();
+        columns.check_found(history.packed().iter().any(|operation| operation.key != Symbol::NONE))?;
+        Ok((history, columns))
+    }
+
+    fn read_into(
+        builder: HistoryBuilder,
+        text: &str,
+        options: &ReadOptions,
+    ) -> Result<History, HistoryError> {
         let text = text.trim_start_matches('\u{feff}');
         match options.format.unwrap_or_else(|| Format::of(text)) {
             Format::Jsonl if table::is_recognised(text) => table::read(builder, text),

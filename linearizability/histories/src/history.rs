@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use crate::{
     DataType, HistoryError, Op, Operation, Output, Return, Value,
+    format::keys::Columns,
     function::Function,
+    hash::{FastMap, FastSet},
     symbol::{Interner, Symbol},
 };
 
@@ -49,6 +51,8 @@ pub struct History {
     failed: Arc<Vec<Failed>>,
     /// How doubtful answers of the file were understood.
     remarks: Arc<Vec<String>>,
+    /// The unread columns, while a file is read for a caller that wants them.
+    columns: Option<Box<Columns>>,
 }
 
 /// What objects hold at first, besides `initial`.
@@ -183,8 +187,27 @@ impl History {
             names: self.names.clone(),
             failed: self.failed.clone(),
             remarks: self.remarks.clone(),
+            columns: None,
             ..*self
         }
+    }
+
+    /// The same history where operations of different parts are on different objects, with numbers for keys. There is none if the
+    /// parts split no object.
+    #[doc(hidden)]
+    pub fn split(&self, parts: &[u64]) -> Option<History> {
+        let (mut history, mut numbers) = (self.clone(), FastMap::default());
+        let interner = Arc::make_mut(&mut history.interner);
+        for (operation, part) in history.operations.iter_mut().zip(parts) {
+            let next = Value::Number(numbers.len() as i64);
+            operation.key = *numbers.entry((operation.key, *part)).or_insert_with(|| interner.symbol(&next));
+        }
+        let keys = numbers.keys().map(|(key, _)| key).collect::<FastSet<_>>();
+        (numbers.len() > keys.len()).then_some(history)
+    }
+
+    pub(crate) fn take_columns(&mut self) -> Columns {
+        *self.columns.take().unwrap_or_default()
     }
 
     /// The same history where these operations were not answered yet.
@@ -356,6 +379,7 @@ impl Default for History {
             left_out: 0,
             failed: Arc::default(),
             remarks: Arc::default(),
+            columns: None,
         }
     }
 }

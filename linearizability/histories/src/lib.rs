@@ -27,6 +27,8 @@ pub use data_type::DataTypes;
 pub use data_type::{DataType, UnknownDataType};
 pub use error::HistoryError;
 #[doc(hidden)]
+pub use format::keys::{Columns, KeyColumns, Suspicion};
+#[doc(hidden)]
 pub use format::times::Ticks;
 pub use format::{Format, ReadOptions, UnknownFormat};
 #[doc(inline)]

@@ -10,6 +10,7 @@ use synod_linearizability::{
 use super::{
     consistency::{self, RequestedModel, Weaker},
     details, hints,
+    keys::{self, Splits},
     refusal::Refusal,
 };
 use crate::{args::LinArgs, exit::Exit};
@@ -54,8 +55,20 @@ impl Judgement {
                  and the like",
             ));
         }
-        let history = History::read(text, &reading(args)).map_err(Refusal::Malformed)?;
-        let (finding, reached) = find(path, text, &history, args, options)?;
+        let read = History::read_with_columns(text, &reading(args), keys::declared(args));
+        let (history, columns) = read.map_err(Refusal::Malformed)?;
+        let check_split = |parts: &[u64], options: &Options| {
+            let split = history.split(parts)?;
+            Some(find(text, &split, args, options).0.exit())
+        };
+        let splits = Splits::of(&columns, options, &check_split);
+        let (finding, reached) = find(text, &history, args, options);
+        let model = if let Judged::Model(model, _) = finding { model } else { Consistency::Linearizable };
+        let on_keys = splits.compare(finding.exit(), &model.to_string())?;
+        if let (Some(page), Judged::Linearizability(verdict, _)) = (&args.html, &finding) {
+            write_page(page, path, &history, verdict)
+                .map_err(|error| Refusal::NoPage(page.clone(), error))?;
+        }
         let numbers = match &finding {
             Judged::Linearizability(Verdict::NotLinearizable(violation), _) => &violation.counterexample[..],
             Judged::Model(_, models::Judgement::Violated(contradiction)) => &contradiction.operations,
@@ -71,7 +84,8 @@ impl Judgement {
             _ => details::counterexample(&history, numbers, None),
         };
         let lines = numbers.iter().map(|&number| history.line(number)).collect();
-        let remarks = remarks(&history, &finding, args.model.is_some(), options);
+        let mut remarks = remarks(&history, &finding, args.model.is_some(), options);
+        remarks.extend(on_keys);
         Ok(Judgement {
             data_type: history.data_type(),
             operations: history.len(),
@@ -159,7 +173,13 @@ impl Judgement {
     }
 
     pub(super) fn exit(&self) -> Exit {
-        match &self.finding {
+        self.finding.exit()
+    }
+}
+
+impl Judged {
+    fn exit(&self) -> Exit {
+        match self {
             Judged::Linearizability(Verdict::Linearizable { .. }, _) => Exit::Holds,
             Judged::Linearizability(Verdict::NotLinearizable(_), _) => Exit::Violated,
             Judged::Nothing(_) | Judged::Linearizability(..) => Exit::Inconclusive,
@@ -214,33 +234,28 @@ const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt
 pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
 /// Judges the history. If that is not decided, it also returns the operation that the search had come to.
-fn find(
-    path: &Path,
-    text: &str,
-    history: &History,
-    args: &LinArgs,
-    options: &Options,
-) -> Result<(Judged, Option<usize>), Refusal> {
+fn find(text: &str, history: &History, args: &LinArgs, options: &Options) -> (Judged, Option<usize>) {
     if history.is_empty() {
-        return Ok((Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None));
+        return (Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None);
     }
     if history.operations().all(|operation| operation.returned.is_none()) {
-        return Ok((Judged::Nothing(NOTHING_ANSWERED), None));
+        return (Judged::Nothing(NOTHING_ANSWERED), None);
     }
     let options = options.clone();
     match args.consistency {
         None
         | Some(RequestedModel::Operations(Consistency::Linearizable) | RequestedModel::Transactions(_)) => {}
         Some(RequestedModel::Operations(model)) => {
-            let options = if args.timeout.is_none() { options.steps(MOST_STEPS) } else { options };
-            return Ok((Judged::Model(model, check_consistency(history, model, &options)), None));
+            let options = if args.timeout.is_none() && options.steps.is_none() {
+                options.steps(MOST_STEPS)
+            } else {
+                options
+            };
+            return (Judged::Model(model, check_consistency(history, model, &options)), None);
         }
     }
     let Checked { verdict, reached, .. } = check_how_far(history, &options);
-    if let Some(page) = &args.html {
-        write_page(page, path, history, &verdict).map_err(|error| Refusal::NoPage(page.clone(), error))?;
-    }
-    Ok((Judged::Linearizability(verdict, None), reached))
+    (Judged::Linearizability(verdict, None), reached)
 }
 
 /// How many steps the search may take if the user names a weaker model and gives no time: those of about a minute.

@@ -18,6 +18,8 @@ pub(crate) enum Refusal {
     MalformedTransactions(TransactionError),
     /// What was asked for makes no sense for what it holds.
     Unsuitable(&'static str),
+    /// A column that is not read changes the verdict if it is a part of the key.
+    MayBeKey(String),
     /// The page cannot be written.
     NoPage(PathBuf, io::Error),
 }
@@ -26,7 +28,7 @@ impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Refusal::Unreadable(error) => write!(f, "cannot be read: {error}; is it there, and a file?"),
-            Refusal::NoText(reason) => f.write_str(reason),
+            Refusal::NoText(reason) | Refusal::MayBeKey(reason) => f.write_str(reason),
             Refusal::Malformed(error) => write!(f, "{error}{}", flag(error)),
             Refusal::MalformedTransactions(error) => error.fmt(f),
             Refusal::Unsuitable(reason) => f.write_str(reason),
@@ -48,6 +50,10 @@ fn flag(error: &HistoryError) -> &'static str {
         HistoryError::NotOfType { .. } => " with --model",
         HistoryError::Initial { .. } | HistoryError::Start { .. } => " with --initial",
         HistoryError::Log { .. } => " with --format",
+        HistoryError::MissingField { field: "key", .. } => ", or name the column that has it with --key",
+        _ if error.possible_key().is_some() => {
+            ", or name it with --not-key; if it names the object of an operation, name it with --key"
+        }
         _ => "",
     }
 }

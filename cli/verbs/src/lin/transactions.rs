@@ -3,13 +3,15 @@ use std::fmt::Write as _;
 
 use serde_json::{Map, Value, json};
 use synod_linearizability::{
-    Options, Value as Datum,
-    transactions::{
-        Anomaly, Level, Model, Report, Status, TransactionError, TransactionHistory, Verdict, check_within,
-    },
+    KeyColumns, Options, Value as Datum,
+    transactions::{Anomaly, Level, Model, Report, Status, TransactionHistory, Verdict, check_within},
 };
 
-use super::operations::{NOTHING_ANSWERED, NOTHING_RECORDED};
+use super::{
+    keys::Splits,
+    operations::{NOTHING_ANSWERED, NOTHING_RECORDED},
+    refusal::Refusal,
+};
 use crate::exit::Exit;
 
 /// What was found of a history of transactions.
@@ -19,6 +21,8 @@ pub(crate) struct Judgement {
     model: Model,
     history: TransactionHistory,
     report: Report,
+    /// Notes for the user about members of events that were ignored.
+    remarks: Vec<String>,
 }
 
 impl Judgement {
@@ -26,39 +30,37 @@ impl Judgement {
     /// `initial`, if that is given.
     ///
     /// # Errors
-    /// It is no history.
+    /// It is no history, or its verdict depends on a member that is not read.
     pub(crate) fn of(
         text: &str,
         model: Option<Model>,
         initial: Option<Datum>,
+        declared: KeyColumns,
         options: &Options,
-    ) -> Result<Self, TransactionError> {
-        let mut history = TransactionHistory::read(text)?;
+    ) -> Result<Self, Refusal> {
+        let read = TransactionHistory::read_with_columns(text, Some(declared));
+        let (mut history, columns) = read.map_err(Refusal::MalformedTransactions)?;
         if let Some(initial) = initial {
             history = history.starting_with(initial);
         }
+        let model = model.unwrap_or(Level::Serializable.into());
+        let check_split = |parts: &[u64], options: &Options| {
+            let split = history.split(parts)?;
+            Some(exit(&split, &check_within(&split, options), model))
+        };
+        let splits = Splits::of(&columns, options, &check_split);
         let report = check_within(&history, options);
-        Ok(Judgement { model: model.unwrap_or(Level::Serializable.into()), history, report })
+        let remarks = splits.compare(exit(&history, &report, model), &model.name())?;
+        Ok(Judgement { model, history, report, remarks })
     }
 
-    /// Why there is nothing to judge, if that is so: a recorder that failed must not pass for a good store.
-    fn nothing(&self) -> Option<&'static str> {
-        let is_unknown = |status| status == Status::Unknown;
-        match self.history.transactions() {
-            [] => Some(NOTHING_RECORDED),
-            all if all.iter().all(|transaction| is_unknown(transaction.status)) => Some(NOTHING_ANSWERED),
-            _ => None,
-        }
-    }
-
-    /// Whether the search gave up without a verdict. This happens only with registers: what can be known of lists is always found.
-    fn is_undecided(&self) -> bool {
-        self.history.has_registers() && self.report.verdict(self.model) == Verdict::NoAnomalyFound
+    pub(super) fn remarks(&self) -> &[String] {
+        &self.remarks
     }
 
     /// A line that ends with the models, and the anomalies in lines of their own.
     pub(crate) fn text(&self) -> String {
-        if let Some(why) = self.nothing() {
+        if let Some(why) = nothing(&self.history) {
             return format!("? nothing was checked: {why}");
         }
         let what = if self.history.has_registers() { "register" } else { "key" };
@@ -80,7 +82,7 @@ impl Judgement {
         let verdict = self.report.verdict(model);
         let mut parts = match &verdict {
             Verdict::Holds => vec![format!("✓ {model}")],
-            Verdict::NoAnomalyFound if self.is_undecided() => {
+            Verdict::NoAnomalyFound if self.history.has_registers() => {
                 vec![self.not_found(&[&[model], &unvouched[..]].concat())]
             }
             Verdict::NoAnomalyFound => {
@@ -146,7 +148,7 @@ impl Judgement {
 
     /// The members of the file's object, besides its name. Transactions are numbers, counted from 0.
     pub(crate) fn json(&self) -> Value {
-        if let Some(why) = self.nothing() {
+        if let Some(why) = nothing(&self.history) {
             return json!({ "transactions": self.history.len(), "verdict": "unknown", "unknown": { "why": why } });
         }
         let word = |model| match self.report.verdict(model) {
@@ -180,13 +182,30 @@ impl Judgement {
         })
     }
 
-    /// The exit code. A history in which no anomaly was found counts as keeping the model, unless there was nothing to judge or the
-    /// search gave up.
     pub(crate) fn exit(&self) -> Exit {
-        if self.nothing().is_some() || self.is_undecided() {
-            return Exit::Inconclusive;
-        }
-        if self.report.verdict(self.model).is_violated() { Exit::Violated } else { Exit::Holds }
+        exit(&self.history, &self.report, self.model)
+    }
+}
+
+/// The exit code. A history in which no anomaly was found counts as keeping the model, unless there was nothing to judge or the
+/// search gave up.
+fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
+    match report.verdict(model) {
+        _ if nothing(history).is_some() => Exit::Inconclusive,
+        // The search gives up only on registers: what can be known of lists is always found.
+        Verdict::NoAnomalyFound if history.has_registers() => Exit::Inconclusive,
+        Verdict::Violated(_) => Exit::Violated,
+        _ => Exit::Holds,
+    }
+}
+
+/// Why there is nothing to judge, if that is so: a recorder that failed must not pass for a good store.
+fn nothing(history: &TransactionHistory) -> Option<&'static str> {
+    let is_unknown = |status| status == Status::Unknown;
+    match history.transactions() {
+        [] => Some(NOTHING_RECORDED),
+        all if all.iter().all(|transaction| is_unknown(transaction.status)) => Some(NOTHING_ANSWERED),
+        _ => None,
     }
 }
 

@@ -15,6 +15,7 @@ use super::{
     edn::{Edn, Reader, brief},
     fields::{Unread, is_acknowledgement, is_blank, is_failure, is_flag, is_no},
     json::first_object,
+    keys::Columns,
 };
 use crate::{HistoryError, Value, function::Function, sort};
 
@@ -33,6 +34,8 @@ pub(crate) struct Event {
     pub(crate) value: Edn,
     /// The answer of a write, if it has a member of its own, and the name of that.
     pub(crate) told: Option<Box<(String, Edn)>>,
+    /// The members that may name the object: those that are not read, and those of declared keys.
+    others: Vec<(String, Edn)>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -67,7 +70,7 @@ pub(crate) struct Events<'a> {
     sorted: Option<std::vec::IntoIter<Place<'a>>>,
     /// Whether the last row of a table ended with an error, whose text may go on in the next lines.
     is_in_error: bool,
-    pub(super) unread: Unread,
+    pub(crate) unread: Unread,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -233,9 +236,12 @@ impl Event {
         let Edn::Map(entries) = form else { return Err(bad(format!("{} is no event", brief(&form)))) };
         let (mut process, mut kind, mut function, mut key, mut value) = (None, None, None, None, None);
         // Under other names than Jepsen's, which count if an event has both.
-        let mut others = Vec::new();
+        let (mut others, mut keys) = (Vec::new(), Vec::new());
         for (name, entry) in entries {
             let Some(name) = name.word() else { continue };
+            if unread.is_key(name) && entry != Edn::Nil && Column::named(name) != Some(Column::Key) {
+                keys.push((name.to_owned(), entry.clone()));
+            }
             match name {
                 "process" => process = Some(entry),
                 "type" => kind = Some(entry),
@@ -275,8 +281,8 @@ impl Event {
         };
         let key = key.filter(|key| *key != Edn::Nil);
         let has_value = value.is_some();
-        let mut event =
-            Event { line, at, process, kind, function, key, value: value.unwrap_or(Edn::Nil), told: None };
+        let value = value.unwrap_or(Edn::Nil);
+        let mut event = Event { line, at, process, kind, function, key, value, told: None, others: keys };
         if let Some((name, output)) = output.filter(|_| kind == Kind::Ok) {
             event.answer(name, output, has_value)?;
         }
@@ -284,7 +290,13 @@ impl Event {
             let key = event.key.as_ref().map(Edn::text).unwrap_or_default();
             unread.check(line, [event.name(), &key], name, &entry.text())?;
         }
+        event.others.extend(others.into_iter().map(|(_, name, entry)| (name, entry)));
         Ok(Some(event))
+    }
+
+    /// Passes on the members that may name the object.
+    pub(crate) fn pass_unread(&self, columns: &mut Columns) {
+        self.others.iter().for_each(|(name, entry)| columns.cell(name, &entry.text()));
     }
 
     /// Takes in an answer that stands beside the value, under this name. `has_value`: the event has a value, if only nil.

@@ -7,6 +7,7 @@ use super::{
     columns::{Column, letters},
     doubts::is_answered,
     http,
+    keys::KeyColumns,
 };
 use crate::{HistoryError, hash::FastMap, sort};
 
@@ -140,9 +141,25 @@ pub(crate) struct Unread {
     names: FastMap<String, Matters>,
     /// Where each key lives, by the name of the field that says so, and the key.
     homes: FastMap<(String, String), String>,
+    /// The key columns, if the caller finds out by itself which other fields are a part of the key.
+    declared: Option<KeyColumns>,
+    /// A first look at a file refuses nothing, because the reader that follows knows the key columns.
+    is_lenient: bool,
 }
 
 impl Unread {
+    pub(crate) fn new(declared: Option<&KeyColumns>) -> Self {
+        Unread { declared: declared.cloned(), ..Unread::default() }
+    }
+
+    pub(crate) fn lenient() -> Self {
+        Unread { is_lenient: true, ..Unread::default() }
+    }
+
+    pub(super) fn is_key(&self, name: &str) -> bool {
+        self.declared.as_ref().is_some_and(|declared| declared.is_key(name))
+    }
+
     /// Refuses a field that may change the verdict. It belongs to an operation of this name on this key.
     pub(super) fn check(
         &mut self,
@@ -151,6 +168,9 @@ impl Unread {
         name: &str,
         text: &str,
     ) -> Result<(), HistoryError> {
+        if self.is_lenient || self.is_key(name) {
+            return Ok(());
+        }
         let matters = match self.names.get(name) {
             Some(known) => *known,
             None => *self.names.entry(name.to_owned()).or_insert(Matters::of(name)),
@@ -164,6 +184,7 @@ impl Unread {
             Matters::IfTrue => ["true", "yes", "1"].contains(&&*text.to_lowercase()),
             Matters::IfFalse => is_no(text) || text == "0",
             Matters::IfFailure => is_failure(text) || is_no(text) || is_bad_code(),
+            Matters::IfKeyHasSeveral if self.declared.is_some() => false,
             Matters::IfKeyHasSeveral => {
                 self.homes.entry((name.to_owned(), key.to_owned())).or_insert_with(|| text.to_owned()) != text
             }
@@ -171,12 +192,18 @@ impl Unread {
         if may_change_verdict { Err(HistoryError::unjudged(line, name, text, function)) } else { Ok(()) }
     }
 
-    /// The names of all fields that were seen, in their order.
+    /// The names of all fields that were seen and that the user has not declared, in their order.
     pub(super) fn names(&self) -> Vec<&str> {
         let mut names = self.names.keys().map(String::as_str).collect::<Vec<_>>();
+        names.retain(|name| !self.declared.as_ref().is_some_and(|declared| declared.declares(name)));
         sort::by(&mut names, Ord::cmp);
         names
     }
+}
+
+/// Whether a field of this name has no known meaning besides that of a key.
+pub(crate) fn may_be_key(name: &str) -> bool {
+    matches!(Matters::of(name), Matters::Never | Matters::IfKeyHasSeveral)
 }
 
 /// How to write down what a field of this name may mean.

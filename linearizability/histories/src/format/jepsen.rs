@@ -28,8 +28,9 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
         builder.remark("versions are not checked, because the data type that was named has none".to_owned());
     }
     let reader = Reader { survey, format, judges_versions };
-    let mut recorder = Recorder::new(builder);
     let mut events = Events::new(text)?;
+    events.unread = Unread::new(builder.declared());
+    let mut recorder = Recorder::new(builder);
     let mut is_choice_known = false;
     while let Some(event) = events.next_event()? {
         if event.kind == Happened::Invoke {
@@ -46,6 +47,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
                     is_choice_known = true;
                 }
             }
+            reader.pass_unread(&called.event, Some(&event), &mut recorder.builder);
             recorder.end(called, end)?;
         } else if event.kind != Happened::Info {
             return Err(without_call(&event));
@@ -57,6 +59,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     }
     for called in recorder.still_open() {
         let end = reader.end(&called.event, None)?;
+        reader.pass_unread(&called.event, None, &mut recorder.builder);
         recorder.end(called, end)?;
     }
     recorder.finish()
@@ -68,6 +71,7 @@ pub(super) fn for_each_event(
     mut visit: impl FnMut(Event) -> Result<ControlFlow<()>, HistoryError>,
 ) -> Result<(), HistoryError> {
     let mut events = Events::new(text)?;
+    events.unread = Unread::lenient();
     while let Some(event) = events.next_event()? {
         if visit(event)?.is_break() {
             break;
@@ -95,6 +99,23 @@ impl Reader {
             return Err(HistoryError::Log { line, reason: "the event has no :f".to_owned() });
         };
         Function::named(name).ok_or_else(|| HistoryError::UnknownFunction { line, function: brief(name) })
+    }
+
+    /// Passes on the members of an operation that may name its object. Those of the call count if both events have them.
+    fn pass_unread(&self, called: &Event, ended: Option<&Event>, builder: &mut HistoryBuilder) {
+        let Some(columns) = builder.columns() else { return };
+        columns.begin_row();
+        [called].into_iter().chain(ended).for_each(|event| event.pass_unread(columns));
+        // A lock takes no value but its client, so any other value may be its name.
+        if matches!(self.function(called), Ok(Function::Acquire | Function::Release)) {
+            match self.parts(called).1 {
+                Edn::Nil => {}
+                Edn::Map(entries) => {
+                    entries.iter().for_each(|(name, it)| columns.cell(&name.text(), &it.text()))
+                }
+                other => columns.cell("value", &other.text()),
+            }
+        }
     }
 
     fn end(&self, called: &Event, ended: Option<&Event>) -> Result<End, HistoryError> {

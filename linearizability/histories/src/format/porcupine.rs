@@ -29,7 +29,7 @@ pub(super) fn is_recognised(text: &str) -> bool {
 pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
     let mut habits = Habits::default();
     if Habits::may_be_in(text) {
-        for_each_call(text, |call| {
+        for_each_call(text, Unread::lenient(), |call| {
             habits.learn(&call);
             Ok(())
         })?;
@@ -37,7 +37,11 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     let mut clients = Clients::default();
     // Porcupine does not need clients, so a file may have the same one everywhere.
     let (mut first_client, mut has_clients) = (None, false);
-    let has_events = for_each_call(text, |call| {
+    let has_events = for_each_call(text, Unread::new(builder.declared()), |call| {
+        if let Some(columns) = builder.columns() {
+            columns.begin_row();
+            call.others.iter().for_each(|(name, text)| columns.cell(name, text));
+        }
         has_clients |= *first_client.get_or_insert_with(|| call.client.clone()) != call.client;
         let (key, op, output) = habits.operation(&call, &mut builder)?;
         let operation = match call.returned.zip(output) {
@@ -66,23 +70,26 @@ struct Call {
     at: u64,
     returned: Option<u64>,
     output: Edn,
+    /// The members beside the input that are not read, with their texts.
+    others: Vec<(String, String)>,
 }
 
 /// Visits each operation. Returns whether they were put together from events.
 fn for_each_call(
     text: &str,
+    mut unread: Unread,
     mut visit: impl FnMut(Call) -> Result<(), HistoryError>,
 ) -> Result<bool, HistoryError> {
-    const MEMBERS: [&str; 9] =
-        ["ClientId", "Input", "Call", "Output", "Return", "Kind", "Value", "Id", "Metadata"];
+    const MEMBERS: [&str; 8] = ["ClientId", "Input", "Call", "Output", "Return", "Kind", "Value", "Id"];
     // The events that are calls and did not return yet, by their `Id`s, and how many events there were.
     let (mut open, mut now) = (FastMap::<String, Call>::default(), 0);
-    let mut unread = Unread::default();
     for (line, object) in Objects::new(text) {
         let form = Reader::json(object).moved_to(object, line).next_form()?.unwrap_or(Edn::Nil);
-        for (name, entry) in form.entries() {
+        let mut others = Vec::new();
+        for (name, entry) in form.entries().iter().filter(|(_, entry)| *entry != Edn::Nil) {
             if !MEMBERS.iter().any(|known| known.eq_ignore_ascii_case(&name.text())) {
                 unread.check(line, ["Operation", ""], &name.text(), &entry.text())?;
+                others.push((name.text().into_owned(), entry.text().into_owned()));
             }
         }
         let bad = |reason| Err(HistoryError::Log { line, reason });
@@ -100,7 +107,7 @@ fn for_each_call(
             let returned = any(&form, &["Return", "return"]).map(time).transpose()?;
             let returned = returned.filter(|&returned| returned < i64::MAX as u64);
             let output = any(&form, &["Output", "output"]).cloned().unwrap_or(Edn::Nil);
-            visit(Call { line, client, input, at, returned, output })?;
+            visit(Call { line, client, input, at, returned, output, others })?;
             continue;
         };
         now += 1;
@@ -116,7 +123,7 @@ fn for_each_call(
             visit(Call { returned: Some(now), output: value, ..call })?;
         } else if let Some(Call { line: other, .. }) = open.insert(
             id,
-            Call { line, client: client()?, input: value, at: now, returned: None, output: Edn::Nil },
+            Call { line, client: client()?, input: value, at: now, returned: None, output: Edn::Nil, others },
         ) {
             return bad(format!("this call has the `Id` of the one in line {other}, which has not returned"));
         }

@@ -7,6 +7,7 @@ use super::{
     fields::{self, Unread, is_acknowledgement, is_blank, is_error, is_failure, is_no, is_not_found},
     http::{self, Outcome},
     json::Json,
+    keys::Columns,
     recorder::Clients,
     times::Times,
 };
@@ -146,6 +147,27 @@ impl Row<'_> {
             return Err(HistoryError::NoOperation { line: self.line, reason });
         }
         Ok(())
+    }
+
+    /// Passes on the cells that may name the object: those that no operation reads, and those of declared keys.
+    pub(super) fn pass_unread(&self, function: Function, columns: &mut Columns) {
+        columns.begin_row();
+        let is_of_lock = matches!(function, Function::Acquire | Function::Release);
+        for (place, (column, name)) in self.header.columns.iter().zip(&self.header.names).enumerate() {
+            let Some(text) = self.cells.get(place).and_then(Option::as_deref) else { continue };
+            let is_unread = match column.filter(|column| self.header.place(*column) == Some(place)) {
+                Some(Column::Key) => continue,
+                Some(Column::Owner) => !is_of_lock,
+                Some(Column::Value) => is_of_lock && self.header.place(Column::Output).is_some(),
+                read => read.is_none(),
+            };
+            if name.is_empty() && is_unread {
+                columns.cell(&format!("column-{}", place + 1), text);
+            } else if is_unread || columns.declared.is_key(name) {
+                columns.cell(name, text);
+            }
+        }
+        self.others.iter().for_each(|(name, text)| columns.cell(name, text));
     }
 
     pub(super) fn operation(

@@ -213,7 +213,7 @@ fn history(
     let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
     let codes = [Column::Code, Column::Status].into_iter().filter(has_codes).collect::<Vec<_>>();
     let mut outcomes = Vec::with_capacity(rows.len());
-    let (written, mut unread) = (doubts::written_failures(&rows), Unread::default());
+    let (written, mut unread) = (doubts::written_failures(&rows), Unread::new(builder.declared()));
     for row in &rows {
         let function = row.function()?;
         let outcome = row.outcome(function, &codes, &written);
@@ -237,6 +237,9 @@ fn history(
     let mut times = Times::of(written, unit);
     let mut clients = Clients::default();
     for (row, (function, outcome)) in rows.iter().zip(outcomes) {
+        if let Some(columns) = builder.columns() {
+            row.pass_unread(function, columns);
+        }
         let has_effect = outcome != Outcome::NoEffect;
         let operation = row.operation(function, outcome, &mut times, &mut clients)?;
         if has_effect {

@@ -39,12 +39,13 @@ impl HistoryBuilder {
         if !types.is_empty() {
             self.types = types;
         }
+        let key = self.whole_key(key.cloned());
         let interner = Arc::make_mut(&mut self.history.interner);
         let mut symbol = |value: Option<&Value>| value.map_or(Symbol::NONE, |value| interner.symbol(value));
         let arguments = op.arguments();
         let arguments = [0, 1, 2].map(|place| symbol(arguments[place].as_ref()));
         if let Some(value) = put(op.function(), arguments) {
-            let failed = Failed { key: symbol(key), value, line: line as u32 };
+            let failed = Failed { key: symbol(key.as_ref()), value, line: line as u32 };
             Arc::make_mut(&mut self.history.failed).push(failed);
         }
     }

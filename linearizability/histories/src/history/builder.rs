@@ -8,6 +8,7 @@ use crate::{
     format::{
         answers,
         edn::brief,
+        keys::{Columns, KeyColumns},
         recorder::{Clients, name_of},
         times::Times,
     },
@@ -100,6 +101,7 @@ impl HistoryBuilder {
         name: impl Fn(u64) -> String,
     ) -> Result<(), HistoryError> {
         let Operation { client, key, op, call, mut returned } = operation;
+        let key = self.whole_key(key);
         let function = op.function();
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
@@ -131,6 +133,7 @@ impl HistoryBuilder {
         };
         let class = Class { function, arguments, answer };
         self.history.operations.push(Packed { call, returned, client, key, line: line as u32, class });
+        self.columns().into_iter().for_each(Columns::add_operation);
         Ok(())
     }
 
@@ -138,6 +141,28 @@ impl HistoryBuilder {
     pub(crate) fn of_file(mut self) -> Self {
         self.is_from_file = true;
         self
+    }
+
+    pub(crate) fn with_columns(mut self, declared: KeyColumns) -> Self {
+        self.history.columns = Some(Box::new(Columns::new(declared)));
+        self
+    }
+
+    /// The unread columns, if the caller wants them.
+    pub(crate) fn columns(&mut self) -> Option<&mut Columns> {
+        self.history.columns.as_deref_mut()
+    }
+
+    pub(crate) fn declared(&self) -> Option<&KeyColumns> {
+        self.history.columns.as_ref().map(|columns| &columns.declared)
+    }
+
+    /// The key of the current row, with the columns that the user has declared as keys.
+    pub(super) fn whole_key(&self, own: Option<Value>) -> Option<Value> {
+        match &self.history.columns {
+            Some(columns) => columns.key(own),
+            None => own,
+        }
     }
 
     /// The value that is read from a register or a key to which nothing was written, in files that have no null for it.
@@ -220,6 +245,9 @@ impl HistoryBuilder {
 
     /// Puts the operations into the order of their calls.
     pub(crate) fn sort_by_call(&mut self) {
+        if let Some(columns) = &mut self.history.columns {
+            columns.sort_by(self.history.operations.iter().map(|operation| operation.call));
+        }
         sort::by_number(&mut self.history.operations, |operation| operation.call);
     }
 

@@ -17,6 +17,8 @@ use crate::{
     format::{
         edn::{Edn, brief},
         events::{Event, Events, Kind},
+        fields::Unread,
+        keys::{Columns, KeyColumns},
         recorder::{Clients, Clock},
     },
     hash::FastMap,
@@ -28,6 +30,7 @@ const EVENTS: usize = 1_000;
 /// Whether a text is a history of transactions, by the first event that shows what it is about.
 pub(super) fn is_recognised(text: &str) -> bool {
     let Ok(mut events) = Events::in_lines(text) else { return false };
+    events.unread = Unread::lenient();
     for _ in 0..EVENTS {
         let Ok(Some(event)) = events.next_event() else { return false };
         let is_transaction = match (event.function.as_deref(), &event.value) {
@@ -45,17 +48,22 @@ pub(super) fn is_recognised(text: &str) -> bool {
     false
 }
 
-pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {
+pub(super) fn read(
+    text: &str,
+    declared: Option<KeyColumns>,
+) -> Result<(TransactionHistory, Columns), TransactionError> {
     let mut events = Events::new(text)?;
-    let mut recorder = Recorder::default();
+    events.unread = Unread::new(declared.as_ref());
+    let mut recorder =
+        Recorder { columns: Columns::new(declared.unwrap_or_default()), ..Recorder::default() };
     while let Some(event) = events.next_event()? {
         recorder.record(event)?;
     }
-    let Recorder { mut transactions, clients, stores, .. } = recorder;
+    let Recorder { mut transactions, clients, stores, columns, .. } = recorder;
     for (transaction, _) in &mut transactions {
         transaction.client = clients.number(transaction.client);
     }
-    TransactionHistory::with_lines(transactions, stores.store(), &clients.names())
+    Ok((TransactionHistory::with_lines(transactions, stores.store(), &clients.names())?, columns))
 }
 
 fn bad(line: usize, reason: impl Into<String>) -> TransactionError {
@@ -175,6 +183,9 @@ struct Recorder {
     stores: Stores,
     transactions: Vec<(Transaction, usize)>,
     open: FastMap<u64, usize>,
+    columns: Columns,
+    /// What the declared key columns of each client's last call put before its keys.
+    groups: FastMap<u64, Option<Edn>>,
 }
 
 impl Recorder {
@@ -198,9 +209,19 @@ impl Recorder {
             );
             return Err(bad(line, reason));
         }
+        if kind == Kind::Invoke {
+            self.columns.begin_row();
+            event.pass_unread(&mut self.columns);
+            self.columns.add_operation();
+            self.groups.insert(client, self.columns.key(None).map(Edn::Scalar));
+        }
+        let group = self.groups.get(&client).and_then(Option::as_ref);
         let operations = match accesses(&event)? {
             None => None,
-            Some(accesses) => Some(self.stores.operations(line, accesses)?),
+            Some(accesses) => {
+                let accesses = accesses.into_iter().map(|access| access.in_group(group));
+                Some(self.stores.operations(line, accesses.collect())?)
+            }
         };
         if kind == Kind::Invoke {
             if let Some(&place) = self.open.get(&client) {

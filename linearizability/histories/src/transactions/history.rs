@@ -2,7 +2,11 @@
 use super::{Held, Name, Operation, Status, Transaction, TransactionError, access::Store, edn, jsonl};
 use crate::{
     Value,
-    format::{edn::brief, recorder::name_of},
+    format::{
+        edn::brief,
+        keys::{Columns, KeyColumns},
+        recorder::name_of,
+    },
     hash::FastMap,
 };
 
@@ -79,12 +83,39 @@ impl TransactionHistory {
     /// # Errors
     /// What does not belong there, with its line.
     pub fn read(text: &str) -> Result<Self, TransactionError> {
+        Ok(Self::read_with_columns(text, None)?.0)
+    }
+
+    /// Reads a history with these key columns, and returns the unread members of its calls.
+    #[doc(hidden)]
+    pub fn read_with_columns(
+        text: &str,
+        declared: Option<KeyColumns>,
+    ) -> Result<(Self, Columns), TransactionError> {
         let text = text.trim_start_matches('\u{feff}');
-        if !jsonl::is_recognised(text) && edn::is_recognised(text) {
-            edn::read(text)
+        let (history, columns) = if !jsonl::is_recognised(text) && edn::is_recognised(text) {
+            edn::read(text, declared)?
         } else {
-            jsonl::read(text)
+            let (history, mut columns) = (jsonl::read(text)?, Columns::new(declared.unwrap_or_default()));
+            history.transactions.iter().for_each(|_| columns.add_operation());
+            (history, columns)
+        };
+        columns.check_found(false)?;
+        Ok((history, columns))
+    }
+
+    /// The same history where transactions of different parts have different keys, which are numbers. There is none if the parts
+    /// split no key.
+    #[doc(hidden)]
+    pub fn split(&self, parts: &[u64]) -> Option<Self> {
+        let (mut history, mut numbers) = (self.clone(), FastMap::default());
+        for (transaction, part) in history.transactions.iter_mut().zip(parts) {
+            for Operation::Append { key, .. } | Operation::Read { key, .. } in &mut transaction.operations {
+                let next = numbers.len() as i64;
+                *key = Value::Number(*numbers.entry((key.clone(), *part)).or_insert(next));
+            }
         }
+        (numbers.len() > self.keys()).then_some(history)
     }
 
     pub(super) fn with_lines(

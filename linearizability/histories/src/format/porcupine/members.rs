@@ -60,14 +60,17 @@ impl Habits {
         let mut input =
             Members { form: &call.input, read: Vec::new(), line: call.line, function: Function::Read };
         let (key, op) = input.op(is_lab)?;
-        input.refuse_others()?;
+        input.refuse_others(builder)?;
+        if let Some(columns) = builder.columns() {
+            input.others().for_each(|(name, member)| columns.cell(&name.text(), &member.text()));
+        }
         if call.returned.is_none() {
             return Ok((key, op, None));
         }
         let mut output = Members { form: &call.output, read: Vec::new(), ..input };
         let (op, answer) = if is_lab { output.of_lab(op)? } else { (op, output.answer(self, builder)?) };
         if answer.is_some() {
-            output.refuse_others()?;
+            output.refuse_others(builder)?;
         }
         Ok((key, op, answer))
     }
@@ -100,17 +103,23 @@ impl<'a> Members<'a> {
         HistoryError::unjudged(self.line, self.name(member), member, self.function.name())
     }
 
-    fn refuse_others(&self) -> Result<(), HistoryError> {
+    /// The members that were not read.
+    fn others(&self) -> impl Iterator<Item = &'a (Edn, Edn)> {
+        let is_read = |member: &Edn| self.read.iter().any(|read| std::ptr::eq(*read, member));
+        self.form.entries().iter().filter(move |(_, member)| !is_read(member))
+    }
+
+    fn refuse_others(&self, builder: &HistoryBuilder) -> Result<(), HistoryError> {
         let is_harmless = |(name, member): &(Edn, Edn)| {
             let (name, text) = (name.text(), member.text());
-            self.read.iter().any(|read| std::ptr::eq(*read, member))
+            builder.declared().is_some_and(|declared| declared.declares(&name))
                 || is_blank(&text)
                 || LABELS.contains(&&*letters(&name))
                 || Column::named(&name).is_some_and(|column| {
                     column == Column::Client || member.word().is_some_and(is_acknowledgement)
                 })
         };
-        let other = self.form.entries().iter().find(|entry| !is_harmless(entry));
+        let other = self.others().find(|entry| !is_harmless(entry));
         other.map_or(Ok(()), |(_, member)| Err(self.unjudged(member)))
     }
 

@@ -1,0 +1,169 @@
+//! `synod lin` on histories whose key has an unusual name, and on columns that only look like keys.
+use std::{fs, path::Path};
+
+use crate::{folder, stderr, stdout, synod};
+
+/// An operation, the cell of the column in question, and the value that was written or read.
+type Row<'a> = (&'a str, &'a str, &'a str);
+
+/// The read of `/a` finds what was written to `/b`.
+const WRONG: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "2")];
+const RIGHT: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "1")];
+
+/// One client's operations in every format that can have further columns.
+fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
+    let mut texts = [const { String::new() }; 7];
+    texts[0] = format!("client,op,{column},value,start,end\n");
+    texts[1] = format!("process,type,f,{column},value\n");
+    for (&(op, cell, value), start) in rows.iter().zip((0..).step_by(2)) {
+        let (end, member) = (start + 1, format!(r#""{column}":"{cell}""#));
+        let (asked, kind) = if op == "read" { ("null", "r") } else { (value, "w") };
+        texts[0] += &format!("1,{op},{cell},{value},{start},{end}\n");
+        texts[2] +=
+            &format!(r#"{{"client":1,"op":"{op}",{member},"value":{value},"start":{start},"end":{end}}}"#);
+        texts[3] += &format!(
+            r#"{{"ClientId":1,"Input":{{"Op":"{op}","Value":{asked}}},{member},"Call":{start},"Output":{{"Value":{value}}},"Return":{end}}}"#
+        );
+        for (event, value) in [("invoke", asked), ("ok", value)] {
+            let edn = format!(":process 1 :type :{event} :{column} \"{cell}\"");
+            let nil = value.replace("null", "nil");
+            texts[1] += &format!("1,{event},{op},{cell},{value}\n");
+            texts[4] += &format!(r#"{{"process":1,"type":"{event}","f":"{op}",{member},"value":{value}}}"#);
+            texts[5] += &format!("{{{edn} :f :{op} :value {nil}}}\n");
+            texts[6] += &format!("{{{edn} :f :txn :value [[:{kind} :x {nil}]]}}\n");
+        }
+        texts[2..5].iter_mut().for_each(|text| text.push('\n'));
+    }
+    texts
+}
+
+#[track_caller]
+fn check(here: &Path, text: &str, flags: &str, code: i32, words: &str) {
+    fs::write(here.join("h"), text).expect("a file");
+    let is_default = text.contains(":txn") && !flags.contains("--consistency");
+    let model = if is_default { "--consistency strict-serializable" } else { "" };
+    let output = synod(here, &format!("lin h {model} {flags}"));
+    let said = stdout(&output) + &stderr(&output);
+    assert!(output.status.code() == Some(code) && said.contains(words), "{flags}\n{text}\n{said}");
+}
+
+#[test]
+fn a_column_that_changes_the_verdict_is_refused_in_every_format() {
+    let here = folder("lin-keys");
+    for (rows, with, without) in [(WRONG, 1, 0), (RIGHT, 0, 1)] {
+        for text in formats("path", &rows) {
+            check(
+                &here,
+                &text,
+                "",
+                2,
+                "--key path if it names the object of an operation, or --not-key path",
+            );
+            check(&here, &text, "--key :Path", with, "");
+            check(&here, &text, "--not-key path", without, "");
+            check(&here, &text, "--key pth", 2, "no operation has a `pth`");
+        }
+        for column in ["account", "owner", "id", "name", "bucket"] {
+            check(&here, &formats(column, &rows)[0], "", 2, &format!("depends on `{column}`"));
+        }
+        check(&here, &formats("", &rows)[0], "", 2, "--key column-3");
+        check(&here, &formats("", &rows)[0], "--key column-3", with, "");
+    }
+}
+
+#[test]
+fn every_mode_refuses_such_a_column() {
+    let here = folder("lin-keys-modes");
+    let text = &formats("path", &RIGHT)[0];
+    for flags in [
+        "--consistency sequential",
+        "--consistency read-your-writes",
+        "--model kv",
+        "--json",
+        "--html h.html",
+    ] {
+        check(&here, text, flags, 2, "depends on `path`");
+    }
+    assert!(!here.join("h.html").exists());
+    check(&here, text, "--key path --not-key path", 2, "both name `path`");
+}
+
+#[test]
+fn a_column_without_effect_is_ignored() {
+    let here = folder("lin-keys-harmless");
+    let apart = [("write", "/a", "1"), ("read", "/a", "1"), ("write", "/b", "2"), ("read", "/b", "2")];
+    let stale = [("write", "/b", "3"), ("write", "/a", "1"), ("write", "/a", "2"), ("read", "/a", "1")];
+    for (rows, code) in [(apart, 0), (stale, 1)] {
+        for text in formats("path", &rows).iter().chain(&formats("table", &rows)) {
+            check(&here, text, "", code, "");
+        }
+    }
+}
+
+#[test]
+fn labels_and_serial_numbers_keep_the_verdict() {
+    let here = folder("lin-keys-labels");
+    for column in ["node", "leaderNodeId", "request_id", "latency"] {
+        for (wrong, right) in formats(column, &WRONG).iter().zip(&formats(column, &RIGHT)) {
+            check(&here, wrong, "", 0, "");
+            check(&here, right, "", 1, &format!("if that names the object, say --key {column}"));
+        }
+    }
+    let numbers: Vec<String> = (0..20).map(|number| number.to_string()).collect();
+    let lost = |length: usize| -> Vec<Row<'_>> {
+        let read = numbers[1..length].iter().map(|cell| ("read", &**cell, "null"));
+        [("write", "0", "1")].into_iter().chain(read).collect()
+    };
+    check(&here, &formats("index", &lost(2))[0], "", 1, "");
+    check(&here, &formats("ticket", &lost(2))[0], "", 2, "`ticket`");
+    check(&here, &formats("ticket", &lost(20))[0], "", 1, "");
+    let mut retried: Vec<Row<'_>> = lost(20).into_iter().map(|(op, cell, _)| (op, cell, "1")).collect();
+    retried.push(("read", "19", "1"));
+    check(&here, &formats("ticket", &retried)[0], "", 0, "");
+    check(
+        &here,
+        &formats("load", &[("write", "0.5", "1"), ("write", "2", "2"), ("read", "0.5", "2")])[0],
+        "",
+        0,
+        "",
+    );
+    let last = "{:process 1 :type :invoke :f :add :value 1}\n{:process 1 :type :ok :f :add :value 1}\n\
+        {:process 1 :type :invoke :f :read :final? true}\n{:process 1 :type :ok :f :read :value #{} :final? true}";
+    check(&here, last, "", 1, "✗");
+}
+
+#[test]
+fn a_key_may_have_several_columns() {
+    let here = folder("lin-keys-several");
+    let rows = "1,write,a,x,1,0,1\n1,write,a,y,2,2,3\n1,write,b,x,3,4,5\n1,read,a,x,1,6,7\n";
+    let text = format!("client,op,dir,file,value,start,end\n{rows}");
+    check(&here, &text, "", 2, "--key dir,file");
+    check(&here, &text, "--key dir", 2, "--key file");
+    check(&here, &text, "--key dir,file", 0, "");
+    check(&here, &text.replace("file", "key"), "", 2, "--key dir");
+    check(&here, &text.replace("file", "key"), "--key dir,key", 0, "");
+    let joined = "client,op,dir,file,value,start,end\n1,write,a|b,c,1,0,1\n1,read,a,b|c,1,2,3\n";
+    check(&here, joined, "--key dir,file", 1, "");
+    check(&here, &text.replace("write", "put"), "", 2, "with --key");
+}
+
+#[test]
+fn keys_are_found_in_other_places_too() {
+    let here = folder("lin-keys-places");
+    let input =
+        formats("Path", &WRONG)[3].replace("},\"Path\"", ",\"Path\"").replace(",\"Call\"", "},\"Call\"");
+    check(&here, &input, "", 2, "name it with --key");
+    check(&here, &input, "--key Path", 1, "");
+    check(&here, &input.replace("Path", "Id"), "", 2, "depends on `Id`");
+    // The answers come in another order than the calls.
+    let locks = "{:process 1 :type :invoke :f :acquire :value :a}\n{:process 2 :type :invoke :f :acquire :value :b}\n\
+        {:process 2 :type :ok :f :acquire}\n{:process 1 :type :ok :f :acquire}\n\
+        {:process 1 :type :invoke :f :release :value :a}\n{:process 1 :type :ok :f :release}\n\
+        {:process 1 :type :invoke :f :acquire :value :a}\n{:process 1 :type :ok :f :acquire}\n";
+    check(&here, locks, "", 2, "--key value");
+    check(&here, locks, "--key value", 0, "");
+    let late = "{:process 1 :type :invoke :f :write :value 1 :path :a}\n{:process 2 :type :invoke :f :write :value 2 :path :b}\n\
+        {:process 2 :type :ok :f :write :value 2}\n{:process 1 :type :ok :f :write :value 1}\n\
+        {:process 1 :type :invoke :f :read :path :a}\n{:process 1 :type :ok :f :read :value 2}\n";
+    check(&here, late, "", 2, "depends on `path`");
+}

@@ -1,0 +1,109 @@
+//! Finds out whether an ignored column would change the verdict if it were a part of the key.
+//!
+//! The history is split by each such column and checked again. Nearly any column changes the verdict of a correct history, because
+//! it parts reads from their writes. So [`Suspicion`] says for each column which changes are a reason to refuse the file.
+use synod_linearizability::{Columns, KeyColumns, Options, Suspicion};
+
+use super::refusal::Refusal;
+use crate::{args::LinArgs, exit::Exit};
+
+pub(super) fn declared(args: &LinArgs) -> KeyColumns {
+    KeyColumns::new(&args.key, &args.not_key)
+}
+
+/// Checks the history as these parts split it, within these bounds. It returns `None` if they split no object.
+pub(super) type CheckSplit<'a> = &'a dyn Fn(&[u64], &Options) -> Option<Exit>;
+
+/// The check of a split history may take this many steps, and [`STEPS_EACH`] more for each operation.
+const STEPS: u64 = 3_000_000;
+const STEPS_EACH: u64 = 100;
+
+/// The verdicts that a history gets when ignored columns are read as keys.
+pub(super) struct Splits<'a> {
+    columns: &'a Columns,
+    check: CheckSplit<'a>,
+    options: &'a Options,
+    verdicts: Vec<(Vec<&'a str>, Suspicion, Exit)>,
+    labels: Vec<&'a str>,
+}
+
+impl<'a> Splits<'a> {
+    /// Call this before the history itself is checked, because the explanation of a violation may use up the time.
+    pub(super) fn of(columns: &'a Columns, options: &'a Options, check: CheckSplit<'a>) -> Self {
+        let mut splits = Splits { columns, check, options, verdicts: Vec::new(), labels: Vec::new() };
+        for (name, suspicion) in columns.suspects() {
+            match suspicion {
+                Suspicion::Label => splits.labels.push(name),
+                _ => splits.add(vec![name], suspicion),
+            }
+        }
+        // A key may have several columns, of which none changes the verdict alone.
+        let keys = splits.verdicts.iter().filter(|(_, suspicion, _)| *suspicion == Suspicion::Key);
+        if let names @ [_, _, ..] = &keys.map(|(names, ..)| names[0]).collect::<Vec<_>>()[..] {
+            splits.add(names.to_vec(), Suspicion::Key);
+        }
+        splits
+    }
+
+    fn add(&mut self, names: Vec<&'a str>, suspicion: Suspicion) {
+        self.verdicts.extend(self.verdict(&names).map(|verdict| (names, suspicion, verdict)));
+    }
+
+    fn verdict(&self, names: &[&str]) -> Option<Exit> {
+        let parts = self.columns.parts(names);
+        let steps = STEPS + STEPS_EACH * parts.len() as u64;
+        (self.check)(&parts, &self.options.clone().steps(steps).explain(false))
+    }
+
+    /// Compares the splits with the verdict on the history as it was read. Returns notes on labels that would undo a violation.
+    ///
+    /// # Errors
+    /// A column that may be a key changes the verdict.
+    pub(super) fn compare(&self, verdict: Exit, model: &str) -> Result<Vec<String>, Refusal> {
+        let changes = |(_, suspicion, split): &&(Vec<&str>, Suspicion, Exit)| {
+            let is_doubt = *suspicion == Suspicion::Key && verdict != Exit::Inconclusive;
+            *split != verdict && (*split == Exit::Holds || is_doubt)
+        };
+        let mut changed: Vec<_> = self.verdicts.iter().filter(changes).collect();
+        // The split under which the history holds is the likeliest to be meant.
+        changed.sort_by_key(|(names, _, split)| (*split != Exit::Holds, names.len()));
+        let said = |verdict: Exit| match verdict {
+            Exit::Holds => model.to_owned(),
+            Exit::Violated => format!("not {model}"),
+            _ => "not decided".to_owned(),
+        };
+        if let Some(((names, _, split), others)) = changed.split_first() {
+            let (quoted, flag) = (names.join("` and `"), argument(names));
+            let mut reason = format!(
+                "the verdict depends on `{quoted}`, which is not read: the history is {} without it, and {} with it in the \
+                 key; say --key {flag} if it names the object of an operation, or --not-key {flag} if it does not",
+                said(verdict),
+                said(*split)
+            );
+            let others = others.iter().filter(|(other, ..)| other.len() == 1 && !names.contains(&other[0]));
+            if let others @ [_, ..] = &others.map(|(other, ..)| other[0]).collect::<Vec<_>>()[..] {
+                reason += &format!("; the verdict also depends on `{}`", others.join("`, `"));
+            }
+            return Err(Refusal::MayBeKey(reason));
+        }
+        let labels = self.labels.iter().filter(|_| verdict == Exit::Violated).take(MOST_LABELS);
+        let undoing = labels.filter(|name| self.verdict(&[name]) == Some(Exit::Holds));
+        let note = |name: &&str| {
+            let flag = argument(&[name]);
+            format!(
+                "the history is {model} for each `{name}` alone; if that names the object, say --key {flag}"
+            )
+        };
+        Ok(undoing.map(note).collect())
+    }
+}
+
+/// A note is worth only a few passes over the history.
+const MOST_LABELS: usize = 3;
+
+/// The names as one word of a shell.
+fn argument(names: &[&str]) -> String {
+    let list = names.join(",");
+    let is_plain = list.chars().all(|letter| letter.is_alphanumeric() || "_-./,".contains(letter));
+    if is_plain { list } else { format!("'{}'", list.replace('\'', "'\\''")) }
+}
