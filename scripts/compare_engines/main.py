@@ -63,13 +63,15 @@ def check(model: Model, engine: str, seconds: float) -> Result:
         except subprocess.TimeoutExpired:
             os.killpg(process.pid, signal.SIGKILL)
             return Result("timeout")
-    if process.returncode not in (0, 1, 2) or not output:
+    if process.returncode not in (0, 1, 2, 3) or not output:
         return Result("defect", detail=f"exit code {process.returncode}")
     document = json.loads(output)
     if "error" in document:
         return Result("no verdict", detail=document["error"].splitlines()[0])
     if document["holds"]:
-        return Result("holds", document["distinct"])
+        # The built-in engine explores the states that SYMMETRY and VIEW spare TLC.
+        is_reduced = any(note.startswith(("SYMMETRY", "VIEW")) for note in document["notes"])
+        return Result("holds", None if is_reduced else document["distinct"])
     return Result("violated", detail=document["violated"] or "")
 
 
@@ -82,7 +84,7 @@ def mistakes(model: Model, built_in: Result, tlc: Result) -> list[str]:
     is_settled = tlc.outcome in VERDICTS or (tlc.outcome == "no verdict" and not model.verdict)
     if is_settled and built_in.outcome in VERDICTS and built_in.outcome != tlc.outcome:
         found.append("the verdicts differ")
-    if built_in.outcome == "holds" and {tlc.states, model.states} - {None, built_in.states}:
+    if built_in.states is not None and {tlc.states, model.states} - {None, built_in.states}:
         found.append("the numbers of states differ")
     return found
 

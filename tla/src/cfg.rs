@@ -75,7 +75,12 @@ fn is_checked(section: &str) -> bool {
 
 /// The invariants and properties that a cfg checks, each with the keyword of its section.
 pub(crate) fn checked(cfg: &str) -> impl Iterator<Item = (&str, &str)> {
-    words(cfg).filter(|(section, word)| is_checked(section) && section != word)
+    let mut section = "";
+    translate::cfg_words(cfg).into_iter().filter_map(move |(range, word)| {
+        let keyword = SECTIONS.iter().find(|it| **it == word);
+        section = keyword.unwrap_or(&section);
+        (keyword.is_none() && is_checked(section)).then(|| (section, &cfg[range]))
+    })
 }
 
 /// The definitions that a cfg puts in the place of others.

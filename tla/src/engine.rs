@@ -3,16 +3,15 @@ use std::fmt;
 
 use serde::Deserialize;
 
-use crate::{Model, Outcome, Shelf, TlaError, checker, tlc};
+use crate::{Model, Options, Outcome, Shelf, TlaError, checker};
 
 /// A model checker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Engine {
-    /// The crate `tla-checker`, in this process. Faster than a Java machine starts, up to some ten thousand
-    /// states.
+    /// The built-in engine, in this process. It has the name of the crate whose values and check of liveness it uses.
     TlaChecker,
-    /// TLC, Lamport's own model checker, from `tla2tools.jar`. Faster from a hundred thousand states on.
+    /// TLC, Lamport's own model checker, from `tla2tools.jar`.
     Tlc,
 }
 
@@ -32,10 +31,7 @@ impl Engine {
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not here.
     pub fn run(self, shelf: &Shelf, model: &Model) -> Result<Outcome, TlaError> {
-        match self {
-            Engine::TlaChecker => checker::run(shelf, model),
-            Engine::Tlc => tlc::run(shelf, model),
-        }
+        checker::of_shelf(shelf, model, &Options::default().engine(Some(self))).map(|report| report.outcome)
     }
 }
 

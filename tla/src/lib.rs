@@ -45,7 +45,11 @@ mod reach;
 pub use reach::Reach;
 
 mod module;
-pub use module::{Module, Report};
+pub use module::{Module, Options};
+mod pluscal;
+
+mod report;
+pub use report::{PropertyVerdict, Report, Status};
 
 mod translate;
 pub use translate::Refusal;
@@ -55,6 +59,8 @@ mod cfg;
 mod engine;
 pub use engine::Engine;
 mod checker;
+mod search;
+mod unvetted;
 mod follow;
 pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling};
 mod explain;

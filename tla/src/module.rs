@@ -4,7 +4,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{Engine, Outcome, Refusal, TlaError, Verdict, cfg, checker, tlc};
+use crate::{Engine, PropertyVerdict, Report, TlaError, cfg, checker, pluscal, report};
 
 /// A TLA+ module and the cfg to check it with.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,31 +13,31 @@ pub struct Module {
     pub cfg: PathBuf,
 }
 
-/// A verdict, and how it was reached.
+/// How a model is checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Report {
-    pub outcome: Outcome,
-    pub engine: Engine,
-    /// Why the built-in engine left the module to TLC.
-    pub refusal: Option<Refusal>,
-    pub checks_deadlock: bool,
-    /// If a liveness property is violated, the counterexample repeats for ever from the state with this number. The first has 1.
-    pub repeats_from: Option<usize>,
-    /// Warnings about the model, such as TLC's.
-    pub warnings: Vec<String>,
+pub struct Options {
+    /// Without an engine, the built-in one checks the model. TLC takes over if that has no verdict, or if the model proves large.
+    pub engine: Option<Engine>,
+    /// The built-in engine stops when it estimates that its states take more bytes than this. The default is 1 GiB.
+    pub memory: usize,
 }
 
-impl Report {
-    pub(crate) fn new(engine: Engine, outcome: Outcome) -> Report {
-        Report {
-            outcome,
-            engine,
-            refusal: None,
-            checks_deadlock: false,
-            repeats_from: None,
-            warnings: Vec::new(),
-        }
+impl Default for Options {
+    fn default() -> Self {
+        Options { engine: None, memory: 1 << 30 }
+    }
+}
+
+impl Options {
+    #[must_use]
+    pub fn engine(self, engine: Option<Engine>) -> Self {
+        Options { engine, ..self }
+    }
+
+    #[must_use]
+    pub fn memory(self, bytes: usize) -> Self {
+        Options { memory: bytes, ..self }
     }
 }
 
@@ -87,56 +87,42 @@ impl Module {
     /// Without an engine, the built-in one checks the module if it can be trusted with it, and TLC otherwise.
     ///
     /// # Errors
-    /// The built-in engine refuses the module and TLC is not there or not asked for, or TLC finds a mistake in the module.
+    /// The module has a mistake. Or the built-in engine refuses it or reaches its memory limit, and TLC is not there or not asked for.
     pub fn check(&self, engine: Option<Engine>) -> Result<Report, TlaError> {
-        let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
-        let warning = self.pluscal_warning()?;
-        let by_tlc = || tlc::check(self, checks_deadlock);
-        let mut report = match engine {
-            Some(Engine::Tlc) => by_tlc()?,
-            _ => match checker::check(self, checks_deadlock, engine.is_none() && tlc::is_named()) {
-                Ok(report) => report,
-                Err(refusal) if engine.is_some() => return Err(TlaError::Refused { refusal, no_tlc: None }),
-                Err(refusal) => match by_tlc() {
-                    Err(TlaError::NoTlc { why }) => {
-                        return Err(TlaError::Refused { refusal, no_tlc: Some(why) });
-                    }
-                    other => Report { refusal: Some(refusal), ..other? },
-                },
-            },
-        };
-        // The built-in engine has the first state of a loop twice in a row.
-        if let (Verdict::Violated(violation), Some(from), Engine::TlaChecker) =
-            (&mut report.outcome.verdict, report.repeats_from, report.engine)
-        {
-            if violation
-                .story
-                .get(from)
-                .is_some_and(|next| from > 0 && next.state == violation.story[from - 1].state)
-            {
-                violation.story.remove(from);
-            }
-            report.outcome.depth = violation.story.len() as u64;
-        }
-        report.warnings.extend(warning);
-        Ok(Report { checks_deadlock, ..report })
+        self.check_with(&Options::default().engine(engine))
     }
 
-    /// Both engines read only the translation of a PlusCal algorithm, so a verdict says nothing about later edits of the algorithm.
-    fn pluscal_warning(&self) -> Result<Option<String>, TlaError> {
-        let text = fs::read(&self.tla).map(|bytes| cfg::plain(&bytes)).unwrap_or_default();
-        if !["--algorithm", "--fair algorithm"].iter().any(|start| text.contains(start)) {
-            return Ok(None);
-        }
-        let translate = format!("`java -cp tla2tools.jar pcal.trans -nocfg {}`", self.tla.display());
-        // A module may keep an algorithm as a comment on a spec that was written by hand.
-        if !["BEGIN TRANSLATION", "VARIABLE", "INSTANCE"].iter().any(|word| text.contains(word)) {
-            let why = format!("its PlusCal algorithm has no translation; run {translate}");
-            return Err(TlaError::BadModule { path: self.tla.clone(), why });
-        }
-        Ok(Some(format!(
-            "the TLA+ was checked, and not the PlusCal algorithm; after each edit of that, run {translate}"
-        )))
+    /// The same as [`check`](Self::check), with a memory limit of one's own.
+    ///
+    /// # Errors
+    /// Those of `check`.
+    pub fn check_with(&self, options: &Options) -> Result<Report, TlaError> {
+        let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
+        self.complete(checks_deadlock, || checker::of_module(self, checks_deadlock, options))
+    }
+
+    /// The verdicts after a check that ended with this error: no property was checked.
+    pub fn verdicts_after(&self, error: &TlaError) -> Vec<PropertyVerdict> {
+        let reason = match error {
+            TlaError::LimitReached { limit, distinct, .. } => {
+                format!("the search reached its {limit} limit after {distinct} states")
+            }
+            _ => "the check ended with an error".into(),
+        };
+        report::not_checked(&self.cfg_text().unwrap_or_default(), &reason)
+    }
+
+    /// Runs an engine, and adds to its report what does not depend on the engine.
+    pub(crate) fn complete(
+        &self,
+        checks_deadlock: bool,
+        run: impl FnOnce() -> Result<Report, TlaError>,
+    ) -> Result<Report, TlaError> {
+        let (cfg, warnings) = (self.cfg_text()?, pluscal::warnings(&self.tla)?);
+        let mut report = Report { checks_deadlock, ..run()? };
+        report.judge(&cfg);
+        report.warnings.extend(warnings);
+        Ok(report)
     }
 
     pub(crate) fn cfg_text(&self) -> Result<String, TlaError> {

@@ -8,7 +8,7 @@ use std::{
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 
-use crate::{Expected, Model, Module, TlaError, When, cfg};
+use crate::{Expected, Model, Module, Options, Report, TlaError, When, cfg, checker};
 
 /// The specs that this program was built with: the path of each file below the crate's folder, and its text.
 const PACKED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/packed.rs"));
@@ -181,6 +181,14 @@ impl Shelf {
     pub fn module(&self, model: &Model) -> Module {
         let tla = self.folder.join(model.algorithm()).join(format!("{}.tla", model.module()));
         Module { tla, cfg: self.folder.join(format!("{}.cfg", model.cfg)) }
+    }
+
+    /// Checks a model as [`Module::check_with`] does, but looks for deadlocks only if its cfg has `CHECK_DEADLOCK TRUE`.
+    ///
+    /// # Errors
+    /// There is no verdict.
+    pub fn check(&self, model: &Model, options: &Options) -> Result<Report, TlaError> {
+        self.module(model).complete(self.checks_deadlock(model), || checker::of_shelf(self, model, options))
     }
 
     /// Whether the check of this model looks for deadlocks.

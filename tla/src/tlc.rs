@@ -54,9 +54,11 @@ pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, Tl
     Ok(once(module, checks_deadlock, true)?.map_err(bad)?.0)
 }
 
-/// Whether the environment names a jar that is there.
-pub(crate) fn is_named() -> bool {
-    jar().is_ok()
+/// Whether the environment names a jar that is there, and has a Java to run it.
+pub(crate) fn is_installed() -> bool {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let java = format!("java{}", env::consts::EXE_SUFFIX);
+    jar().is_ok() && env::split_paths(&path).any(|folder| folder.join(&java).is_file())
 }
 
 /// Returns the report with all that TLC printed, or TLC's complaint.

@@ -27,6 +27,8 @@ mod films;
 mod formal;
 #[cfg(feature = "spec")]
 mod spec;
+#[cfg(feature = "spec")]
+mod spec_verdicts;
 mod large_dynamo;
 mod lecture;
 mod lecture_films;

@@ -68,7 +68,7 @@ fn a_module_is_checked_with_its_cfg() {
         (
             "spec Library.tla --cfg Bit.small.cfg --engine tla-checker",
             2,
-            "Bit.small.cfg:1: the built-in engine",
+            "Bit.small.cfg:1: `Spec` is not defined",
         ),
     ] {
         let output = synod(Path::new(OWN), line);

@@ -18,6 +18,8 @@ mod module;
 #[cfg(feature = "spec")]
 mod value;
 #[cfg(feature = "spec")]
+mod verdicts;
+#[cfg(feature = "spec")]
 pub(crate) use check::complain;
 
 const EXAMPLES: &str = "\
@@ -50,9 +52,13 @@ pub(crate) struct SpecArgs {
     pub cfg: Vec<String>,
 
     /// The model checker: tla-checker is built in; tlc needs Java, and the path of tla2tools.jar in TLA2TOOLS_JAR
-    /// [default: tla-checker, and tlc for a spec that tla-checker does not support]
+    /// [default: tla-checker, and tlc for a model that tla-checker does not support or that proves large]
     #[arg(long, value_name = "ENGINE", value_parser = ["tla-checker", "tlc"])]
     pub engine: Option<String>,
+
+    /// Memory limit of the built-in engine for one model, such as 512MB or 4GiB
+    #[arg(long, value_name = "B", default_value = "1GiB", value_parser = crate::args::bytes)]
+    pub memory: usize,
 
     /// The slowest class of models to check: test (about a second each), ci (a minute or two), asked (longer)
     #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]

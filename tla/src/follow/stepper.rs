@@ -24,7 +24,7 @@ use super::{
 use crate::{
     Engine, Refusal, Shelf, TlaError,
     explain::failing_conjunct,
-    translate::{Purpose, Translated, translate},
+    translate::{Fault, Purpose, Translated, translate},
 };
 
 /// A trace spec that was read once, with the modules that it extends, and the trace that it follows.
@@ -96,12 +96,14 @@ impl Stepper {
             let given: Vec<&str> = values.iter().map(|(name, _)| &**name).collect();
             let translated =
                 translate(&tla, &cfg, Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY] });
-            let refused = |refusal: Refusal| TlaError::BadModule {
-                path: format!("{}:{}", refusal.file, refusal.line).into(),
-                why: format!("trace validation does not take {}", refusal.construct),
+            let refused = |fault: Fault| {
+                let what = format!("trace validation does not take {}", fault.what);
+                if fault.is_mistake { fault } else { fault.at.mistake(what) }.error(None)
             };
-            let Translated { spec, assumptions, constraints, at, .. } = translated.map_err(refused)?;
+            let Translated { spec, assumptions, constraints, action_constraints, at, .. } =
+                translated.map_err(refused)?;
             if !constraints.is_empty()
+                || !action_constraints.is_empty()
                 || !spec.safety_properties.is_empty()
                 || !spec.liveness_properties.is_empty()
             {

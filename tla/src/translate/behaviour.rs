@@ -2,20 +2,18 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use tla_checker::{
-    ast::{
-        Classification, Expr, FairnessConstraint, LivenessProperty, PropertyPart, SafetyProperty, Spec,
-        classify_property,
-    },
+    ast::{Expr, FairnessConstraint, LivenessProperty, SafetyProperty, Spec},
     intern::intern,
 };
 
 use super::{
-    Purpose, Refusal, Translated,
+    Fault, Purpose, Translated,
     build::and,
     config::{Config, Replacement, name_of},
+    did_you_mean,
     lower::{Context, Level, Lowering, Role},
     scope::{Meaning, Names, Scope},
-    syntax::{Module, Node},
+    syntax::{Form, Module, Node, What},
 };
 
 pub(super) fn translate(
@@ -23,11 +21,11 @@ pub(super) fn translate(
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
-) -> Result<Translated, Refusal> {
+) -> Result<Translated, Fault> {
     let (names, scope) = Names::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
-    let cx = Context { scope, is_primed: false, role: Role::Value };
+    let cx = Context { scope, is_primed: false, role: Role::Value, enabling: None };
     let mut model =
         Translated::empty(lowering.names.variables.iter().map(|name| intern(name)).collect(), &root.at);
     for (node, scope) in lowering.names.assumptions.clone() {
@@ -46,7 +44,7 @@ pub(super) fn translate(
         (None, None, None)
             if model.spec.vars.is_empty() && config.invariants.is_empty() && config.properties.is_empty() => {
         }
-        _ => return Err(root.at.refuse("a cfg that has not either SPECIFICATION, or INIT and NEXT")),
+        _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     for node in &config.invariants {
         model.spec.invariants.push(lowering.up_to(Level::State, node, cx)?);
@@ -55,13 +53,22 @@ pub(super) fn translate(
     for node in &config.constraints {
         model.constraints.push(lowering.up_to(Level::State, node, cx)?);
     }
+    for node in &config.action_constraints {
+        model.action_constraints.push(lowering.up_to(Level::Action, node, cx)?);
+    }
+    for (section, node) in &config.ignored {
+        lowering.names.find(&node.at, scope, name_of(node))?;
+        model.notes.push(match *section {
+            "ALIAS" => "ALIAS is ignored: a counterexample shows the variables".into(),
+            _ => format!("{section} is ignored: all states are explored, so TLC may count fewer"),
+        });
+    }
     for node in &config.properties {
         let formula = lowering.formula(node, cx)?;
-        add_property(&mut model.spec, &name_of(node).into(), &formula)
-            .map_err(|what| node.at.refuse(what))?;
-        if !model.constraints.is_empty() && !model.spec.liveness_properties.is_empty() {
-            return Err(node.at.refuse("a liveness property together with a CONSTRAINT"));
+        if !is_property(&formula) {
+            return Err(node.at.refuse(format!("the shape of the property {}", name_of(node))));
         }
+        add_property(&mut model.spec, name_of(node).into(), formula);
     }
     if let Purpose::Trace { wanted, .. } = purpose {
         for name in wanted {
@@ -70,12 +77,23 @@ pub(super) fn translate(
             model.spec.definitions.insert((*name).into(), (Vec::new(), body.into()));
         }
     }
+    let skipped = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
+        What::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
+        _ => None,
+    });
+    let skipped = skipped.collect::<Vec<_>>().join(", ");
+    if !skipped.is_empty() {
+        model
+            .notes
+            .push(format!("the model does not use these definitions, and they were not read: {skipped}"));
+    }
     model.places = std::mem::take(&mut lowering.actions);
-    for node in config.invariants.iter().chain(&config.init).chain(&config.specification) {
+    let checked = || config.invariants.iter().chain(&config.properties);
+    for node in checked().chain(&config.init).chain(&config.specification) {
         let entry = lowering.names.find(&node.at, scope, name_of(node))?;
         if let Meaning::Defined { definition, .. } = lowering.names.entries[entry].meaning {
             model.places.insert(name_of(node).into(), definition.body.at.clone());
-            if !config.invariants.iter().any(|it| std::ptr::eq(it, node)) {
+            if !checked().any(|it| std::ptr::eq(it, node)) {
                 model.at = definition.body.at.clone();
             }
         }
@@ -86,13 +104,13 @@ pub(super) fn translate(
 const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";
 
 impl<'a> Lowering<'a> {
-    fn up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+    fn up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
         (self.level, self.at) = (Level::Constant, &node.at);
         let formula = self.formula(node, cx)?;
         if self.level > level {
             return Err(node
                 .at
-                .refuse("a formula with variables, primes or temporal operators where TLC allows none"));
+                .mistake("this formula has variables, primes or temporal operators where TLC allows none"));
         }
         Ok(formula)
     }
@@ -104,11 +122,19 @@ fn replacements<'a>(
     scope: Scope,
     config: &'a Config,
     purpose: Purpose<'_>,
-) -> Result<Vec<(usize, &'a Replacement)>, Refusal> {
+) -> Result<Vec<(usize, &'a Replacement)>, Fault> {
     let given = if let Purpose::Trace { given, .. } = purpose { given } else { &[] };
     let is_set = |name: &str| given.contains(&name) || config.constants.iter().any(|(_, it, _)| it == name);
     if let Some((at, name)) = names.constants.iter().find(|(_, name)| !is_set(name)) {
-        return Err(at.refuse(format!("the constant {name} without a value in the cfg")));
+        let strays = config.constants.iter().filter(|(_, it, _)| names.lookup(scope, it).is_none());
+        let misspelled =
+            strays.map(|(at, it, _)| (at, it, did_you_mean(it, [*name]))).find(|(.., hint)| !hint.is_empty());
+        return Err(match misspelled {
+            Some((at, it, hint)) => at.mistake(format!("there is no constant `{it}`{hint}")),
+            None => at.mistake(format!(
+                "the constant {name} has no value; write `CONSTANT {name} = …` into the cfg"
+            )),
+        });
     }
     let mut all = Vec::new();
     for (at, name, replacement) in config.constants.iter().filter(|(_, name, _)| !given.contains(&&**name)) {
@@ -165,29 +191,33 @@ fn specify(spec: &mut Spec, formula: Expr) -> Option<()> {
     spec.next.as_ref().map(drop)
 }
 
-fn add_property(spec: &mut Spec, name: &Arc<str>, formula: &Expr) -> Result<(), String> {
-    if !is_property(formula) {
-        return Err(format!("the shape of the property {name}"));
+/// Sorts the conjuncts of a property as TLC does. Only those that are no safety properties need the whole graph.
+fn add_property(spec: &mut Spec, name: Arc<str>, formula: Expr) {
+    if let Some(predicate) = as_invariant(&formula) {
+        spec.invariants.push(predicate);
+        return spec.invariant_names.push(Some(name));
     }
-    for part in classify_property(formula, &spec.vars, &spec.definitions, Classification::Syntactic)? {
-        let name = name.clone();
-        match part {
-            PropertyPart::Init(predicate) => {
-                spec.safety_properties.push(SafetyProperty::Init { name, predicate })
-            }
-            PropertyPart::Action(formula) => {
-                spec.safety_properties.push(SafetyProperty::Action { name, formula })
-            }
-            PropertyPart::Liveness(formula) => {
-                spec.liveness_properties.push(LivenessProperty { name, formula, from_specification: false });
-            }
-            PropertyPart::Invariant(predicate) => {
-                spec.invariants.push(predicate);
-                spec.invariant_names.push(Some(name));
-            }
+    match formula {
+        predicate if !is_temporal(&predicate) => {
+            spec.safety_properties.push(SafetyProperty::Init { name, predicate })
         }
+        Expr::And(one, other) => {
+            [one, other].into_iter().for_each(|it| add_property(spec, name.clone(), *it))
+        }
+        Expr::BoxAction(..) => spec.safety_properties.push(SafetyProperty::Action { name, formula }),
+        _ => spec.liveness_properties.push(LivenessProperty { name, formula, from_specification: false }),
     }
-    Ok(())
+}
+
+/// `P` for `[]P`, also within quantifiers over constant sets.
+fn as_invariant(formula: &Expr) -> Option<Expr> {
+    match formula {
+        Expr::Always(predicate) if !is_temporal(predicate) => Some((**predicate).clone()),
+        Expr::Forall(name, set, body) => {
+            Some(Expr::Forall(name.clone(), set.clone(), as_invariant(body)?.into()))
+        }
+        _ => None,
+    }
 }
 
 /// The formulas that a connective, a quantifier or a temporal operator combines.
@@ -213,7 +243,7 @@ fn is_of_steps(formula: &Expr) -> bool {
     )
 }
 
-fn is_temporal(formula: &Expr) -> bool {
+pub(crate) fn is_temporal(formula: &Expr) -> bool {
     is_of_steps(formula)
         || matches!(formula, Expr::Always(_) | Expr::Eventually(_) | Expr::LeadsTo(..))
         || parts(formula).into_iter().any(is_temporal)

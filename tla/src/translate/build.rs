@@ -1,7 +1,7 @@
 //! Builds expressions of the engine, and the guards that make it fail where TLC fails.
 use tla_checker::ast::{Expr, Value};
 
-use super::Refusal;
+use super::Fault;
 
 pub(super) fn int(number: i64) -> Expr {
     Expr::Lit(Value::Int(number))
@@ -11,11 +11,11 @@ pub(super) fn truth(truth: bool) -> Expr {
     Expr::Lit(Value::Bool(truth))
 }
 
-pub(super) fn call1(operator: fn(Box<Expr>) -> Expr, operand: Expr) -> Expr {
+pub(crate) fn call1(operator: fn(Box<Expr>) -> Expr, operand: Expr) -> Expr {
     operator(operand.into())
 }
 
-pub(super) fn call2(operator: fn(Box<Expr>, Box<Expr>) -> Expr, left: Expr, right: Expr) -> Expr {
+pub(crate) fn call2(operator: fn(Box<Expr>, Box<Expr>) -> Expr, left: Expr, right: Expr) -> Expr {
     operator(left.into(), right.into())
 }
 
@@ -42,8 +42,15 @@ pub(super) fn checked(number: Expr) -> Expr {
     call2(Expr::Div, call2(Expr::Mul, number, int(1 << 32)), int(1 << 32))
 }
 
+/// The number that [`checked`] guards.
+pub(crate) fn in_32_bits(expr: &Expr) -> Option<&Expr> {
+    let Expr::Div(product, divisor) = expr else { return None };
+    let Expr::Mul(number, _) = &**product else { return None };
+    (**divisor == int(1 << 32)).then_some(number)
+}
+
 /// Has the value of `then` if the condition holds, and otherwise ends the check with this refusal.
-pub(super) fn or_fail(condition: Expr, then: Expr, refusal: &Refusal) -> Expr {
+pub(super) fn or_fail(condition: Expr, then: Expr, refusal: &Fault) -> Expr {
     let message = Expr::Lit(Value::Str(refusal.encoded().into()));
     if_else(condition, then, call2(Expr::Assert, truth(false), message))
 }

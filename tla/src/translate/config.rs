@@ -4,9 +4,10 @@ use std::{collections::BTreeSet, sync::Arc};
 use tla_checker::ast::Value;
 
 use super::{
-    Place, Refusal,
+    Fault, Place,
     syntax::{Form, Node, Parser},
     tokens::{self, END, Sort},
+    unknown::no_keyword,
 };
 use crate::cfg::SECTIONS;
 
@@ -19,6 +20,9 @@ pub(super) struct Config {
     pub(super) invariants: Vec<Node>,
     pub(super) properties: Vec<Node>,
     pub(super) constraints: Vec<Node>,
+    pub(super) action_constraints: Vec<Node>,
+    /// The sections that do not bear on the verdict, each with its definition.
+    pub(super) ignored: Vec<(&'static str, Node)>,
     pub(super) constants: Vec<(Place, String, Replacement)>,
 }
 
@@ -30,14 +34,15 @@ pub(super) enum Replacement {
 }
 
 impl Config {
-    pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, Refusal> {
+    pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, Fault> {
         let tokens = tokens::of_cfg(file, text)?;
         let (mut parser, mut config) = (Parser::new(file, &tokens), Config::default());
         while !parser.is(END) {
-            let (at, section) = (parser.place(), &*parser.ahead(0).text);
-            if !SECTIONS.contains(&section) {
-                return Err(parser.unexpected());
-            }
+            let (at, word) = (parser.place(), &parser.ahead(0).text);
+            let Some(&section) = SECTIONS.iter().find(|section| *section == word) else {
+                return Err(no_section(&at, word)
+                    .unwrap_or_else(|| parser.unexpected("a keyword such as SPECIFICATION")));
+            };
             parser.next += 1;
             let mut names = Vec::new();
             while !parser.is(END) && !SECTIONS.contains(&&*parser.ahead(0).text) {
@@ -45,16 +50,22 @@ impl Config {
                 if section != "CONSTANT" {
                     names.push(Node { at, form: Form::Call(vec![name], Vec::new()) });
                 } else if config.constants.iter().any(|(_, other, _)| *other == name) {
-                    return Err(at.refuse(format!("a second value for {name}")));
+                    return Err(at.mistake(format!("{name} has a value already")));
                 } else if parser.take("<-") {
+                    if parser.is("[") {
+                        return Err(at.refuse("a replacement within one module, `<- [Module]`"));
+                    }
                     config.constants.push((at, name, Replacement::Definition(parser.name()?)));
                 } else {
-                    parser.expect("=")?;
+                    if parser.is("(") {
+                        return Err(at.refuse("a value for an operator with these arguments"));
+                    }
+                    parser.expect("=").map_err(|fault| no_section(&at, &name).unwrap_or(fault))?;
                     config.constants.push((at, name, Replacement::Value(value(&mut parser)?)));
                 }
             }
             let is_one = names.len() == 1;
-            match section.trim_end_matches('S') {
+            match section {
                 "CONSTANT" => {}
                 "CHECK_DEADLOCK" if is_one && ["TRUE", "FALSE"].contains(&name_of(&names[0])) => {}
                 "SPECIFICATION" if is_one && config.specification.is_none() => {
@@ -62,14 +73,26 @@ impl Config {
                 }
                 "INIT" if is_one && config.init.is_none() => config.init = names.pop(),
                 "NEXT" if is_one && config.next.is_none() => config.next = names.pop(),
-                "INVARIANT" => config.invariants.append(&mut names),
-                "PROPERTY" | "PROPERTIE" => config.properties.append(&mut names),
-                "CONSTRAINT" => config.constraints.append(&mut names),
-                _ => return Err(at.refuse(format!("this {section}"))),
+                "INVARIANT" | "INVARIANTS" => config.invariants.append(&mut names),
+                "PROPERTY" | "PROPERTIES" => config.properties.append(&mut names),
+                "CONSTRAINT" | "CONSTRAINTS" => config.constraints.append(&mut names),
+                "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => config.action_constraints.append(&mut names),
+                "SYMMETRY" | "VIEW" | "ALIAS" if is_one => config.ignored.push((section, names.remove(0))),
+                "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.refuse("a POSTCONDITION")),
+                _ => {
+                    let misspelled = names.iter().skip(1).find_map(|it| no_section(&it.at, name_of(it)));
+                    let what = if section == "CHECK_DEADLOCK" { "TRUE or FALSE" } else { "one name" };
+                    return Err(misspelled
+                        .unwrap_or_else(|| at.mistake(format!("{section} must stand once, with {what}"))));
+                }
             }
         }
         Ok(config)
     }
+}
+
+fn no_section(at: &Place, word: &str) -> Option<Fault> {
+    no_keyword(at, word, SECTIONS.iter().copied())
 }
 
 /// The name that a node of a cfg calls.
@@ -80,7 +103,7 @@ pub(super) fn name_of(node: &Node) -> &str {
     }
 }
 
-fn value(parser: &mut Parser<'_>) -> Result<Value, Refusal> {
+fn value(parser: &mut Parser<'_>) -> Result<Value, Fault> {
     if parser.take("{") {
         if parser.take("}") {
             return Ok(Value::set(BTreeSet::new()));
@@ -91,7 +114,9 @@ fn value(parser: &mut Parser<'_>) -> Result<Value, Refusal> {
     }
     let token = parser.ahead(0);
     let value = match (token.sort, &*token.text) {
-        (Sort::Number, digits) => Value::Int(digits.parse::<i32>().map_err(|_| parser.unexpected())?.into()),
+        (Sort::Number, digits) => {
+            Value::Int(digits.parse::<i32>().map_err(|_| parser.unexpected("a number of 32 bits"))?.into())
+        }
         (Sort::Text, text) => Value::Str(text.into()),
         (Sort::Name, truth @ ("TRUE" | "FALSE")) => Value::Bool(truth == "TRUE"),
         // TLC gives a name such as `p_1` the type `p`, and refuses to compare it with values of other types.
@@ -99,7 +124,8 @@ fn value(parser: &mut Parser<'_>) -> Result<Value, Refusal> {
             return Err(parser.place().refuse(format!("the typed model value {name}")));
         }
         (Sort::Name, name) => Value::Model(name.into()),
-        (Sort::Sign, _) => return Err(parser.unexpected()),
+        (Sort::Sign, "-") => return Err(parser.place().refuse("a negative number in a cfg")),
+        _ => return Err(parser.unexpected("a number, a string, a model value or a set of these")),
     };
     parser.next += 1;
     Ok(value)

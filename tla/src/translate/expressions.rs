@@ -2,7 +2,7 @@
 use std::mem;
 
 use super::{
-    Refusal,
+    Fault,
     syntax::{Binder, Form, Node, Parser, What},
     tokens::Sort,
 };
@@ -38,33 +38,45 @@ const BUILTIN_INFIX: Table = &[
 
 /// A standard module or the user defines these.
 const DEFINABLE_INFIX: Table = &[
+    (r"< > <= >= \subset \supset \supseteq \prec \preceq \succ \succeq \ll \gg", 5, 5, false),
     (
-        r"< > <= >= \subset \supset \supseteq \prec \preceq \succ \succeq \ll \gg \sqsubseteq \sqsupseteq",
+        r"\sqsubset \sqsubseteq \sqsupset \sqsupseteq \approx \asymp \cong \doteq \propto \sim \simeq",
         5,
         5,
         false,
     ),
+    ("|- |= -| =| := ::=", 5, 5, false),
     ("@@", 6, 6, true),
-    (":>", 7, 7, false),
-    ("..", 9, 9, false),
+    (":> <:", 7, 7, false),
+    (".. ...", 9, 9, false),
+    ("!!", 9, 13, false),
+    (r"## $ $$ ?? \sqcap \sqcup \uplus", 9, 13, true),
+    (r"\wr", 9, 14, false),
     (r"+ ++ \oplus", 10, 10, true),
     ("%", 10, 11, false),
-    (r"- \ominus", 11, 11, true),
-    (r"* ** & \o \otimes", 13, 13, true),
-    (r"\div", 13, 13, false),
+    ("%% | ||", 10, 11, true),
+    (r"- -- \ominus", 11, 11, true),
+    (r"* ** & && \o \otimes \odot \bigcirc \bullet \star", 13, 13, true),
+    (r"\div / // \oslash", 13, 13, false),
     ("^ ^^", 14, 14, false),
 ];
+
+/// The infix operators, in all their spellings.
+pub(super) fn signs() -> impl Iterator<Item = &'static str> {
+    let tables = BUILTIN_INFIX.iter().chain(DEFINABLE_INFIX).flat_map(|(signs, ..)| signs.split(' '));
+    tables.chain(super::tokens::SPELLINGS.iter().map(|(other, _)| *other))
+}
 
 /// The parser recurses, and so it limits how deep expressions nest.
 const DEEPEST: usize = 200;
 
 impl Parser<'_> {
-    pub(super) fn expression(&mut self) -> Result<Node, Refusal> {
+    pub(super) fn expression(&mut self) -> Result<Node, Fault> {
         self.operand_of(None)
     }
 
     /// Reads as much as belongs to the operator on the left.
-    fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, Refusal> {
+    fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, Fault> {
         self.depth += 1;
         if self.depth > DEEPEST {
             return Err(self.place().refuse(format!("an expression that nests more than {DEEPEST} deep")));
@@ -95,7 +107,7 @@ impl Parser<'_> {
         Ok(node)
     }
 
-    fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, Refusal> {
+    fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, Fault> {
         let at = self.place();
         let form = if let Some(prefix) = self.operator(PREFIX) {
             // SANY takes `a * -b` for a conflict.
@@ -119,7 +131,7 @@ impl Parser<'_> {
         Ok(Node { at, form })
     }
 
-    fn bulleted(&mut self, bullet: &'static str) -> Result<Form, Refusal> {
+    fn bulleted(&mut self, bullet: &'static str) -> Result<Form, Fault> {
         let column = self.ahead(0).column;
         let (outer, mut items) = (mem::replace(&mut self.bullet, column), Vec::new());
         while self.is_ahead(0, bullet) && self.ahead(0).column == column {
@@ -131,7 +143,7 @@ impl Parser<'_> {
     }
 
     /// Reads a construct that reaches as far to the right as it can.
-    fn open_ended(&mut self) -> Result<Option<Form>, Refusal> {
+    fn open_ended(&mut self) -> Result<Option<Form>, Fault> {
         Ok(Some(if self.take("IF") {
             let condition = self.expression()?;
             Form::Builtin("IF", vec![condition, self.after("THEN")?, self.after("ELSE")?])
@@ -165,11 +177,13 @@ impl Parser<'_> {
         }))
     }
 
-    fn suffixed(&mut self, mut node: Node) -> Result<Node, Refusal> {
+    fn suffixed(&mut self, mut node: Node) -> Result<Node, Fault> {
         loop {
             let at = self.place();
             let form = if self.take("'") {
                 Form::Builtin("'", vec![node])
+            } else if let Some(operator) = self.postfix_operator() {
+                Form::Call(vec![operator.into()], vec![node])
             } else if self.is(".") {
                 Form::Builtin(".", vec![node, self.selector()?])
             } else if self.is("[") {
@@ -182,7 +196,7 @@ impl Parser<'_> {
     }
 
     /// Reads `.field`, `[key]` or `[one, other]` as the key that it stands for.
-    fn selector(&mut self) -> Result<Node, Refusal> {
+    fn selector(&mut self) -> Result<Node, Fault> {
         let at = self.place();
         if self.take(".") {
             return Ok(Node { at, form: Form::Text(self.name()?) });
@@ -193,8 +207,8 @@ impl Parser<'_> {
         Ok(if keys.len() == 1 { keys.remove(0) } else { Node { at, form: Form::Builtin("<<", keys) } })
     }
 
-    fn primary(&mut self) -> Result<Node, Refusal> {
-        let (at, token) = (self.place(), self.peek().ok_or_else(|| self.unexpected())?);
+    fn primary(&mut self) -> Result<Node, Fault> {
+        let (at, token) = (self.place(), self.peek().ok_or_else(|| self.unexpected(""))?);
         if token.sort == Sort::Name {
             let (path, mut arguments) = (self.path()?, Vec::new());
             if self.take("(") {
@@ -236,13 +250,13 @@ impl Parser<'_> {
             }
             _ => {
                 self.next -= 1;
-                return Err(self.unexpected());
+                return Err(self.unexpected(""));
             }
         };
         Ok(Node { at, form })
     }
 
-    fn path(&mut self) -> Result<Vec<String>, Refusal> {
+    fn path(&mut self) -> Result<Vec<String>, Fault> {
         let mut path = vec![self.name()?];
         while self.take("!") {
             path.push(self.name()?);
@@ -251,14 +265,14 @@ impl Parser<'_> {
     }
 
     /// A name in a subscript takes no arguments: the parentheses of `WF_vars(Next)` hold the action.
-    fn subscript(&mut self) -> Result<Node, Refusal> {
+    fn subscript(&mut self) -> Result<Node, Fault> {
         if self.is("<<") || self.is("(") {
             return self.primary();
         }
         Ok(Node { at: self.place(), form: Form::Call(self.path()?, Vec::new()) })
     }
 
-    fn braces(&mut self) -> Result<Form, Refusal> {
+    fn braces(&mut self) -> Result<Form, Fault> {
         if self.take("}") {
             return Ok(Form::Builtin("{", Vec::new()));
         }
@@ -274,7 +288,7 @@ impl Parser<'_> {
         Ok(form)
     }
 
-    fn brackets(&mut self) -> Result<Form, Refusal> {
+    fn brackets(&mut self) -> Result<Form, Fault> {
         if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
             let fields = self.list(|parser| Ok((parser.name()?, parser.after(sign)?)))?;
             self.expect("]")?;
@@ -314,7 +328,7 @@ impl Parser<'_> {
         binders
     }
 
-    pub(super) fn binders(&mut self) -> Result<Vec<Binder>, Refusal> {
+    pub(super) fn binders(&mut self) -> Result<Vec<Binder>, Fault> {
         self.list(|parser| {
             let is_tuple = parser.take("<<");
             let names = parser.list(Self::name)?;
@@ -324,6 +338,10 @@ impl Parser<'_> {
             let set = if parser.take(r"\in") { Some(parser.expression()?) } else { None };
             Ok(Binder { names, is_tuple, set })
         })
+    }
+
+    pub(super) fn postfix_operator(&mut self) -> Option<&'static str> {
+        ["^+", "^*", "^#"].into_iter().find(|sign| self.take(sign))
     }
 
     pub(super) fn definable_operator(&mut self) -> Option<&'static str> {
@@ -344,18 +362,21 @@ impl Parser<'_> {
         })
     }
 
-    fn after(&mut self, sign: &str) -> Result<Node, Refusal> {
+    fn after(&mut self, sign: &str) -> Result<Node, Fault> {
         self.expect(sign)?;
         self.expression()
     }
 
-    fn before(&mut self, sign: &str) -> Result<Node, Refusal> {
+    fn before(&mut self, sign: &str) -> Result<Node, Fault> {
         let node = self.expression()?;
         self.expect(sign)?;
         Ok(node)
     }
 
-    fn conflict(&self, left: Operator, right: Operator) -> Refusal {
-        self.place().refuse(format!("`{}` and `{}` without parentheses", left.sign, right.sign))
+    fn conflict(&self, left: Operator, right: Operator) -> Fault {
+        self.place().mistake(format!(
+            "`{}` and `{}` need parentheses, since neither binds tighter",
+            left.sign, right.sign
+        ))
     }
 }

@@ -103,8 +103,8 @@ impl Kinds {
         Ok(())
     }
 
-    pub(super) fn is_number(&self, kind: Kind) -> bool {
-        self.root(kind) == Kind::NUMBER
+    pub(super) fn is(&self, kind: Kind, scalar: Kind) -> bool {
+        self.root(kind) == scalar
     }
 
     fn root(&self, mut kind: Kind) -> Kind {

@@ -4,10 +4,10 @@
 use std::{collections::BTreeSet, iter};
 
 use super::{
-    Place, Refusal,
+    Fault, Place,
     lower::Level,
     scope::{Meaning, Names},
-    syntax::{Form, Node},
+    syntax::Node,
 };
 
 /// The level of an expression if all parameters are constants, and the entries of those parameters that can raise it.
@@ -33,19 +33,19 @@ fn joined(parts: &[Leveled]) -> Leveled {
     parts.iter().fold(Leveled::default(), Leveled::join)
 }
 
-fn refuse(at: &Place) -> Refusal {
-    at.refuse("a level error: a variable, prime or temporal operator where TLA+ allows none")
+fn level_error(at: &Place) -> Fault {
+    at.mistake("a level error: a variable, prime or temporal operator stands where TLA+ allows none")
 }
 
 impl Names<'_> {
     /// Refuses parts above this level, and holds later arguments for their parameters to it.
-    pub(super) fn limit(&mut self, at: &Place, parts: &[Leveled], most: Level) -> Result<Leveled, Refusal> {
+    pub(super) fn limit(&mut self, at: &Place, parts: &[Leveled], most: Level) -> Result<Leveled, Fault> {
         let all = joined(parts);
         for parameter in &all.parameters {
             let entry = &mut self.entries[*parameter];
             entry.most = entry.most.min(most);
         }
-        if all.level > most { Err(refuse(at)) } else { Ok(all) }
+        if all.level > most { Err(level_error(at)) } else { Ok(all) }
     }
 
     pub(super) fn level_of_call(
@@ -53,7 +53,7 @@ impl Names<'_> {
         at: &Place,
         entry: usize,
         arguments: &[Leveled],
-    ) -> Result<Leveled, Refusal> {
+    ) -> Result<Leveled, Fault> {
         if matches!(self.entries[entry].meaning, Meaning::Standard(_)) {
             return self.limit(at, arguments, Level::Action);
         }
@@ -80,7 +80,7 @@ impl Names<'_> {
         sign: &str,
         operands: &[Node],
         parts: &[Leveled],
-    ) -> Result<Leveled, Refusal> {
+    ) -> Result<Leveled, Fault> {
         let has = |level: Level| parts.iter().any(|part| part.level == level);
         let level = match sign {
             "'" | "UNCHANGED" => {
@@ -98,10 +98,10 @@ impl Names<'_> {
             }
             "[]" if is_written_as("[A]_v", &operands[0]) => Level::Temporal,
             "<>" if is_written_as("<<A>>_v", &operands[0]) => Level::Temporal,
-            "[]" | "<>" | "~>" if has(Level::Action) => return Err(refuse(at)),
+            "[]" | "<>" | "~>" if has(Level::Action) => return Err(level_error(at)),
             "[]" | "<>" | "~>" => Level::Temporal,
             r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" if has(Level::Action) && has(Level::Temporal) => {
-                return Err(refuse(at));
+                return Err(level_error(at));
             }
             r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" | "~" | "(" | "IF" | "CASE" => {
                 return Ok(joined(parts));
@@ -113,9 +113,5 @@ impl Names<'_> {
 }
 
 fn is_written_as(sign: &str, node: &Node) -> bool {
-    match &node.form {
-        Form::Builtin("(", inner) => is_written_as(sign, &inner[0]),
-        Form::Builtin(other, _) => *other == sign,
-        _ => false,
-    }
+    node.as_builtin().is_some_and(|(other, _)| other == sign)
 }

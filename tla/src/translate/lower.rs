@@ -14,9 +14,10 @@ use tla_checker::{
 };
 
 use super::{
-    Place, Purpose, Refusal,
+    Fault, Place, Purpose,
     build::{and, call1, call2, checked, int, opaque, or_fail},
     config::Replacement,
+    enabled::Enabling,
     kinds::{Kind, Kinds},
     scope::{Meaning, Names, Scope},
     syntax::{Definition, Form, Node, Parameter, Unit, What},
@@ -44,6 +45,7 @@ pub(super) struct Context {
     pub(super) scope: Scope,
     pub(super) is_primed: bool,
     pub(super) role: Role,
+    pub(super) enabling: Option<Enabling>,
 }
 
 impl Context {
@@ -63,7 +65,7 @@ pub(super) struct Term {
     pub(super) level: Level,
 }
 
-pub(super) type Lowered = Result<(Expr, Kind), Refusal>;
+pub(super) type Lowered = Result<(Expr, Kind), Fault>;
 
 /// A recursive definition whose body is being translated.
 struct Recursion {
@@ -91,6 +93,8 @@ pub(super) struct Lowering<'a> {
     pub(super) level: Level,
     /// The place of the definition that each label names.
     pub(super) actions: BTreeMap<Arc<str>, Place>,
+    /// The number of entries that the modules have. Later ones are arguments, bound names and `LET` definitions.
+    pub(super) declared: usize,
     root: Scope,
     replacements: Vec<(usize, &'a Replacement)>,
     variables: BTreeMap<&'a str, Kind>,
@@ -110,6 +114,7 @@ impl<'a> Lowering<'a> {
         let (kinds, level) = (Kinds::new(), Level::Constant);
         let (actions, variables, recursions, size, depth) = Default::default();
         Lowering {
+            declared: names.entries.len(),
             names,
             kinds,
             purpose,
@@ -125,7 +130,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, Refusal> {
+    pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, Fault> {
         (self.size, self.depth) = (self.size + 1, self.depth + 1);
         if self.size > LARGEST || self.depth > DEEPEST {
             return Err(node.at.refuse("definitions that grow this large when they are expanded"));
@@ -145,6 +150,7 @@ impl<'a> Lowering<'a> {
             Form::Binding(sign, binders, body) => self.binding(sign, binders, body, cx)?,
             Form::Let(units, body) => self.local(units, body, cx)?,
             Form::Except(function, updates) => self.except(function, updates, cx)?,
+            Form::Unreadable(fault) => return Err(fault.clone()),
             Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
         };
         let level = self.level;
@@ -153,7 +159,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates a node that is evaluated to a value of this kind.
-    pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, Refusal> {
+    pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, Fault> {
         let term = self.lower(node, cx.with(Role::Value))?;
         self.unify(term.kind, kind)?;
         Ok(term.expr)
@@ -169,8 +175,11 @@ impl<'a> Lowering<'a> {
                 }
             };
         }
+        let cx = self.entering(entry, cx);
         match self.names.entries[entry].meaning.clone() {
+            Meaning::Substituted(variable) => self.substituted(entry, variable, cx),
             Meaning::Variable(name) => {
+                self.may_prime_root_variable(cx)?;
                 let kind = *self.variables.entry(name).or_insert_with(|| self.kinds.unknown());
                 self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });
                 Ok((if cx.is_primed { Expr::Prime(intern(name)) } else { Expr::Var(intern(name)) }, kind))
@@ -208,6 +217,9 @@ impl<'a> Lowering<'a> {
                     let (body, value) = self.recurse(entry, vec![(Expr::Var(name.clone()), key)], cx)?;
                     Ok((Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value)))
                 }
+                _ if definition.parameters.iter().any(|it| it.arity > 0) => {
+                    Err(definition.body.at.refuse("a recursive operator that takes an operator"))
+                }
                 _ => {
                     let values = arguments.iter().map(|it| self.call(*it, &[], cx.with(Role::Value)));
                     let values = values.collect::<Result<_, _>>()?;
@@ -235,7 +247,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// What the cfg puts in the place of this entry.
-    fn replacement(&self, entry: usize) -> Result<Option<&'a Replacement>, Refusal> {
+    fn replacement(&self, entry: usize) -> Result<Option<&'a Replacement>, Fault> {
         let it = &self.names.entries[entry];
         let is_same = |other: usize| match (&it.meaning, &self.names.entries[other].meaning) {
             (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
@@ -245,7 +257,7 @@ impl<'a> Lowering<'a> {
             _ => entry == other,
         };
         match self.replacements.iter().find(|(other, _)| is_same(*other)) {
-            Some(_) if it.is_instantiated => {
+            Some(_) if it.instance.is_some() => {
                 Err(self.at.refuse("a definition that the cfg replaces, within an INSTANCE"))
             }
             found => Ok(found.map(|(_, replacement)| *replacement)),
@@ -360,7 +372,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value.
-    pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+    pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
         fn equal(after: Expr, before: Expr) -> Expr {
             match (after, before) {
                 (Expr::TupleLit(after), Expr::TupleLit(before)) => {
@@ -412,7 +424,7 @@ impl<'a> Lowering<'a> {
         Expr::Lit(Value::set(all))
     }
 
-    fn kind_of(&mut self, value: &Value) -> Result<Kind, Refusal> {
+    fn kind_of(&mut self, value: &Value) -> Result<Kind, Fault> {
         Ok(match value {
             Value::Bool(_) => Kind::BOOLEAN,
             Value::Int(_) => Kind::NUMBER,
@@ -429,7 +441,7 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), Refusal> {
+    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), Fault> {
         match self.kinds.unify(one, other) {
             Err([one, other]) if self.purpose.is_model() && !self.at.is_confirmed() => Err(self
                 .at

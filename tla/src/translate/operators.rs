@@ -2,19 +2,19 @@
 use tla_checker::ast::{Expr, IntDomain, Value};
 
 use super::{
-    Refusal,
+    Fault,
     build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
-    syntax::{Form, Node},
+    syntax::Node,
 };
 
 type Binary = fn(Box<Expr>, Box<Expr>) -> Expr;
 
 impl<'a> Lowering<'a> {
     /// Translates a formula that keeps the role of the formula around it.
-    pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+    pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
         let term = self.lower(node, cx)?;
         self.unify(term.kind, Kind::BOOLEAN)?;
         Ok(term.expr)
@@ -122,7 +122,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Refusal> {
+    fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Fault> {
         Ok(match (sign, operands) {
             (r"/\" | r"\/", _) => {
                 let items: Vec<_> =
@@ -182,11 +182,7 @@ impl<'a> Lowering<'a> {
                 let action = self.formula(action, cx)?;
                 and([action, call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?)])
             }
-            ("ENABLED", [action]) if !cx.is_primed => {
-                let action = self.formula(action, cx.with(Role::Next))?;
-                self.level = Level::State;
-                call1(Expr::EnabledOp, action)
-            }
+            ("ENABLED", [action]) if !cx.is_primed => self.enabled(action, None, cx)?,
             _ => {
                 let formula = self.temporal(sign, operands, cx)?;
                 self.level = Level::Temporal;
@@ -195,21 +191,13 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Refusal> {
+    fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Fault> {
         let mut step = |make: Binary, action, subscript, role| {
-            Ok::<_, Refusal>(call2(make, self.formula(action, cx.with(role))?, self.any(subscript, cx)?.0))
+            Ok::<_, Fault>(call2(make, self.formula(action, cx.with(role))?, self.any(subscript, cx)?.0))
         };
-        let inner = operands.first().and_then(|it| match &it.form {
-            Form::Builtin(sign, operands) => Some((*sign, &operands[..])),
-            _ => None,
-        });
+        let inner = operands.first().and_then(Node::as_builtin);
         match (sign, operands, inner) {
-            ("WF_", [action, subscript], _) => {
-                step(|a, v| Expr::WeakFairness(v, a), action, subscript, Role::Next)
-            }
-            ("SF_", [action, subscript], _) => {
-                step(|a, v| Expr::StrongFairness(v, a), action, subscript, Role::Next)
-            }
+            ("WF_" | "SF_", [action, subscript], _) => self.fairness(sign == "WF_", action, subscript, cx),
             // Only a SPECIFICATION has the role `Init`, and its `[][A]_v` is the next-state relation.
             ("[]", _, Some(("[A]_v", [action, subscript]))) => step(
                 Expr::BoxAction,
@@ -229,7 +217,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    fn no_action(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Refusal> {
+    fn no_action(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
         let term = self.lower(node, cx.with(Role::Value))?;
         if term.level == Level::Action {
             Err(self.at.refuse("an action under a temporal operator"))
@@ -267,7 +255,12 @@ impl<'a> Lowering<'a> {
             "IsFiniteSet" => (&[set], Kind::BOOLEAN),
             ":>" => (&[key, item], function),
             "@@" => (&[function, function], function),
-            "Assert" => (&[Kind::BOOLEAN], Kind::BOOLEAN),
+            "Assert" if !self.purpose.is_model() => (&[Kind::BOOLEAN], Kind::BOOLEAN),
+            "Assert" => (&[Kind::BOOLEAN, item], Kind::BOOLEAN),
+            "TLCEval" => (&[item], item),
+            "Print" => (&[key, item], item),
+            "PrintT" => (&[item], Kind::BOOLEAN),
+            "ToString" if self.purpose.is_model() => (&[item], Kind::TEXT),
             _ => return Err(self.at.refuse(format!("the operator {name}"))),
         };
         let mut values = Vec::new();
@@ -276,8 +269,12 @@ impl<'a> Lowering<'a> {
             self.unify(kind, *parameter)?;
             values.push(value);
         }
-        // `\o` joins two sequences, or a string and a literal one.
-        if name == r"\o" && !values.iter().any(|it| matches!(it, Expr::Lit(Value::Str(_)))) {
+        // `Assert(FALSE, …)` has no value, so it may stand for one of any kind.
+        if name == "Assert" && values[0] == truth(false) {
+            return Ok((self.applied(name, values), key));
+        }
+        // `\o` joins two sequences or two strings.
+        if name == r"\o" && !self.kinds.is(key, Kind::TEXT) {
             self.unify(key, sequence)?;
         }
         if name == "SelectSeq" {
@@ -331,6 +328,18 @@ impl<'a> Lowering<'a> {
             "IsFiniteSet" => call1(Expr::IsFiniteSet, a),
             ":>" => call2(Expr::SingleFn, a, b),
             "@@" => call2(Expr::FnMerge, a, b),
+            "TLCEval" => opaque(a),
+            "Print" => call2(Expr::Print, a, b),
+            "PrintT" => call2(Expr::Print, a, truth(true)),
+            "ToString" => call1(Expr::TLCToString, a),
+            _ if self.purpose.is_model() => {
+                let refusal = self.at.refuse("an Assert that fails where TLC may not evaluate it");
+                call2(
+                    Expr::Assert,
+                    a,
+                    Expr::TupleLit(vec![Expr::Lit(Value::Str(refusal.encoded().into())), b]),
+                )
+            }
             _ => or_fail(a, truth(true), &self.at.refuse("an Assert that fails")),
         }
     }

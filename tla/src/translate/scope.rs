@@ -5,7 +5,8 @@
 use std::{collections::BTreeMap, iter};
 
 use super::{
-    Place, Refusal,
+    Fault, Place,
+    instances::{Family, Instance},
     levels::Leveled,
     lower::{Level, Term},
     syntax::{Definition, Form, Module, Node, Parameter, Unit, What},
@@ -13,7 +14,7 @@ use super::{
 
 /// The operators of the standard modules. Each digit after a slash is a parameter, and says how many arguments that one takes.
 const NATURALS: &str = r"Nat/ +/00 -/00 */00 ^/00 </00 >/00 <=/00 >=/00 %/00 \div/00 ../00";
-const STANDARD: &[(&str, &[&str])] = &[
+pub(super) const STANDARD: &[(&str, &[&str])] = &[
     ("Naturals", &[NATURALS]),
     ("Integers", &[NATURALS, "Int/ -./0"]),
     ("Sequences", &[r"Seq/0 Len/0 \o/00 Append/00 Head/0 Tail/0 SubSeq/000 SelectSeq/01"]),
@@ -40,6 +41,7 @@ pub(super) struct Scope(Option<usize>);
 pub(super) enum Meaning<'a> {
     Variable(&'a str),
     Constant(&'a str),
+    Substituted(Substitution<'a>),
     Standard(&'static str),
     Defined {
         definition: &'a Definition,
@@ -57,11 +59,20 @@ pub(super) enum Meaning<'a> {
     Instance(Scope),
 }
 
+/// A variable of an instantiated module, and the entry of what stands for it.
+#[derive(Clone, Copy)]
+pub(super) struct Substitution<'a> {
+    pub(super) name: &'a str,
+    pub(super) instance: usize,
+    pub(super) value: usize,
+}
+
 pub(super) struct Entry<'a> {
     pub(super) meaning: Meaning<'a>,
     /// The number of arguments that each parameter takes.
     pub(super) arities: Vec<usize>,
-    pub(super) is_instantiated: bool,
+    /// The innermost `INSTANCE` that the name is declared in.
+    pub(super) instance: Option<usize>,
     pub(super) leveled: Leveled,
     /// The entries of the parameters of a definition.
     pub(super) parameters: Vec<usize>,
@@ -70,22 +81,11 @@ pub(super) struct Entry<'a> {
 }
 
 /// The names that a module gives to those that extend it, each with its entry.
-type Exports<'a> = Vec<(&'a str, usize)>;
-
-/// A root module or an `INSTANCE`, with the modules that it extends. These share their declarations.
-#[derive(Default)]
-struct Family<'a> {
-    /// The substitutions of an `INSTANCE`, and the scope around it.
-    instance: Option<(&'a [(String, Node)], Scope)>,
-    read: BTreeMap<&'a str, Exports<'a>>,
-    declared: Vec<&'a str>,
-    has_variables: bool,
-    /// The levels of the substitutions for constants.
-    constants: Vec<Leveled>,
-}
+pub(super) type Exports<'a> = Vec<(&'a str, usize)>;
 
 pub(super) struct Names<'a> {
-    modules: &'a BTreeMap<String, Module>,
+    pub(super) modules: &'a BTreeMap<String, Module>,
+    pub(super) instances: Vec<Instance>,
     links: Vec<(&'a str, usize, Scope)>,
     pub(super) entries: Vec<Entry<'a>>,
     pub(super) variables: Vec<&'a str>,
@@ -95,19 +95,15 @@ pub(super) struct Names<'a> {
 
 impl<'a> Names<'a> {
     /// Returns the names of all modules, and the scope at the end of the root module.
-    pub(super) fn of(modules: &'a BTreeMap<String, Module>, root: &str) -> Result<(Self, Scope), Refusal> {
-        let (links, entries, variables, constants, assumptions) = Default::default();
-        let mut names = Names { modules, links, entries, variables, constants, assumptions };
+    pub(super) fn of(modules: &'a BTreeMap<String, Module>, root: &str) -> Result<(Self, Scope), Fault> {
+        let (instances, links, entries, variables, constants, assumptions) = Default::default();
+        let mut names = Names { modules, instances, links, entries, variables, constants, assumptions };
         let (scope, _) = names.module(&modules[root], &mut Family::default())?;
         Ok((names, scope))
     }
 
-    fn module(
-        &mut self,
-        module: &'a Module,
-        family: &mut Family<'a>,
-    ) -> Result<(Scope, Exports<'a>), Refusal> {
-        let (first, is_instance) = (self.entries.len(), family.instance.is_some());
+    fn module(&mut self, module: &'a Module, family: &mut Family<'a>) -> Result<(Scope, Exports<'a>), Fault> {
+        let (first, instance) = (self.entries.len(), family.instance.map(|(number, ..)| number));
         let everywhere = self.standard(&[EVERYWHERE]);
         let (mut scope, mut exports) = (self.import(&module.at, Scope::default(), &everywhere)?, Vec::new());
         for unit in &module.units {
@@ -116,7 +112,7 @@ impl<'a> Names<'a> {
                 What::Constant(Parameter { name, arity }) => self.declare(unit, name, *arity, family)?,
                 What::Variable(name) => self.declare(unit, name, 0, family)?,
                 What::Instance { name, module, with } => {
-                    let inner = self.instance(&unit.at, module, with, scope)?;
+                    let inner = self.instance(&unit.at, module, with, scope, instance)?;
                     match name {
                         None => inner,
                         Some(name) => {
@@ -133,7 +129,7 @@ impl<'a> Names<'a> {
                 What::Assumption(node) | What::Theorem(node) => {
                     let leveled = self.check(node, scope)?;
                     // TLC does not check the assumptions of an instantiated module.
-                    if matches!(unit.what, What::Assumption(_)) && !is_instance {
+                    if matches!(unit.what, What::Assumption(_)) && instance.is_none() {
                         self.limit(&unit.at, &[leveled], Level::Constant)?;
                         self.assumptions.push((node, scope));
                     }
@@ -146,13 +142,13 @@ impl<'a> Names<'a> {
             }
         }
         if self.entries[first..].iter().any(|entry| matches!(entry.meaning, Meaning::Announced)) {
-            return Err(module.at.refuse("a RECURSIVE without its definition"));
+            return Err(module.at.mistake("an operator is declared RECURSIVE, and never defined"));
         }
-        self.entries[first..].iter_mut().for_each(|entry| entry.is_instantiated |= is_instance);
+        self.entries[first..].iter_mut().for_each(|entry| entry.instance = entry.instance.or(instance));
         Ok((scope, exports))
     }
 
-    fn exports(&mut self, name: &'a str, family: &mut Family<'a>) -> Result<Exports<'a>, Refusal> {
+    pub(super) fn exports(&mut self, name: &'a str, family: &mut Family<'a>) -> Result<Exports<'a>, Fault> {
         if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
             return Ok(self.standard(operators));
         }
@@ -169,76 +165,8 @@ impl<'a> Names<'a> {
         operators.map(|(name, digits)| (name, self.entry(Meaning::Standard(name), arities(digits)))).collect()
     }
 
-    fn instance(
-        &mut self,
-        at: &Place,
-        module: &'a str,
-        with: &'a [(String, Node)],
-        scope: Scope,
-    ) -> Result<Exports<'a>, Refusal> {
-        let mut family = Family { instance: Some((with, scope)), ..Family::default() };
-        let mut exports = self.exports(module, &mut family)?;
-        if let Some((name, _)) = with.iter().find(|(name, _)| !family.declared.contains(&&**name)) {
-            return Err(at.refuse(format!("a substitution for {name}, which {module} does not declare")));
-        }
-        if family.has_variables {
-            self.limit(at, &family.constants, Level::Constant)?;
-        }
-        exports.retain(|(name, _)| !family.declared.contains(name));
-        Ok(exports)
-    }
-
-    /// Declares a constant or a variable. In an instance, the name stands for its substitution.
-    fn declare(
-        &mut self,
-        unit: &'a Unit,
-        name: &'a str,
-        arity: usize,
-        family: &mut Family<'a>,
-    ) -> Result<Exports<'a>, Refusal> {
-        family.declared.push(name);
-        let is_variable = matches!(unit.what, What::Variable(_));
-        let (meaning, leveled) = match family.instance {
-            Some((with, outer)) => match with.iter().find(|(replaced, _)| replaced == name) {
-                Some((_, node)) => (Meaning::Argument(node, outer), self.check_argument(node, arity, outer)?),
-                None => {
-                    let same = self.lookup(outer, name).filter(|it| self.entries[*it].arities.len() == arity);
-                    let missing =
-                        || unit.at.refuse(format!("an INSTANCE of this module with nothing for {name}"));
-                    let same = same.ok_or_else(missing)?;
-                    self.note_level(unit, same, family)?;
-                    return Ok(vec![(name, same)]);
-                }
-            },
-            None if is_variable => {
-                self.variables.push(name);
-                (Meaning::Variable(name), Leveled::of(Level::State))
-            }
-            None => {
-                self.constants.push((&unit.at, name));
-                (Meaning::Constant(name), Leveled::default())
-            }
-        };
-        let entry = self.entry(meaning, vec![0; arity]);
-        self.entries[entry].leveled = leveled;
-        self.note_level(unit, entry, family)?;
-        Ok(vec![(name, entry)])
-    }
-
-    /// A variable may stand for a state function. A constant must stay one if its module turns out to have variables.
-    fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), Refusal> {
-        let leveled = self.entries[entry].leveled.clone();
-        if matches!(unit.what, What::Variable(_)) {
-            family.has_variables = true;
-            self.limit(&unit.at, &[leveled], Level::State)?;
-        } else {
-            family.constants.push(Leveled::of(leveled.level));
-        }
-        Ok(())
-    }
-
     /// Adds names to a scope. A name may come again only with the same meaning.
-    fn import(&mut self, at: &Place, mut scope: Scope, names: &[(&'a str, usize)]) -> Result<Scope, Refusal> {
+    fn import(&mut self, at: &Place, mut scope: Scope, names: &[(&'a str, usize)]) -> Result<Scope, Fault> {
         for &(name, entry) in names {
             match self
                 .lookup(scope, name)
@@ -247,24 +175,36 @@ impl<'a> Names<'a> {
                 None => scope = self.link(scope, name, entry),
                 Some((_, Meaning::Standard(_), Meaning::Standard(_))) => {}
                 Some((old, ..)) if old == entry => {}
-                Some(_) => return Err(at.refuse(format!("a second meaning for the name {name}"))),
+                Some((old, ..)) if self.is_same_definition(old, entry) => {}
+                // SANY only warns of some names that come twice from other modules.
+                Some((old, ..)) if [old, entry].iter().any(|it| self.entries[*it].instance.is_some()) => {
+                    return Err(at.refuse(format!("a second meaning for the name {name}")));
+                }
+                Some(_) => {
+                    return Err(
+                        at.mistake(format!("`{name}` has a meaning already; give this one another name"))
+                    );
+                }
             }
         }
         Ok(scope)
     }
 
     /// Adds a definition, or the announcement of a recursive one, to a scope.
-    pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Refusal> {
+    pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Fault> {
         let (name, arities, definition) = match &unit.what {
             What::Recursive(Parameter { name, arity }) => (name, vec![0; *arity], None),
             What::Definition(it) => (&it.name, it.parameters.iter().map(|it| it.arity).collect(), Some(it)),
             _ => return Ok(outer),
         };
         let is_announced = |it: &usize| {
-            matches!(self.entries[*it].meaning, Meaning::Announced) && self.entries[*it].arities == arities
+            matches!(self.entries[*it].meaning, Meaning::Announced)
+                && self.entries[*it].arities.len() == arities.len()
         };
         let announced = self.lookup(outer, name).filter(is_announced);
-        let entry = announced.unwrap_or_else(|| self.entry(Meaning::Announced, arities));
+        let entry = announced.unwrap_or_else(|| self.entry(Meaning::Announced, Vec::new()));
+        // `RECURSIVE` does not say which parameters are operators.
+        self.entries[entry].arities = arities;
         let inner = self.import(&unit.at, outer, &[(name, entry)])?;
         if let Some(definition) = definition {
             let is_recursive = announced.is_some() || definition.is_recursive_function;
@@ -274,7 +214,7 @@ impl<'a> Names<'a> {
         Ok(inner)
     }
 
-    fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Refusal> {
+    fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Fault> {
         let inner = self.define(unit, outer)?;
         if let What::Definition(Definition { name, parameters, body, is_recursive_function }) = &unit.what {
             let scope = if *is_recursive_function { inner } else { outer };
@@ -288,19 +228,25 @@ impl<'a> Names<'a> {
     }
 
     /// Checks the names in an expression, and returns its level.
-    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<Leveled, Refusal> {
+    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<Leveled, Fault> {
         let mut parts = Vec::new();
         match &node.form {
-            Form::Number(_) | Form::Text(_) => Ok(Leveled::default()),
+            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(Leveled::default()),
             Form::Call(path, arguments) => {
                 let entry = self.resolve(&node.at, scope, path)?;
                 let Entry { arities, meaning, .. } = &self.entries[entry];
-                if arities.len() != arguments.len() || matches!(meaning, Meaning::Instance(_)) {
-                    return Err(node.at.refuse(format!(
-                        "{} with {} arguments",
-                        path.join("!"),
-                        arguments.len()
+                if matches!(meaning, Meaning::Instance(_)) {
+                    return Err(node.at.mistake(format!(
+                        "`{0}` is an INSTANCE; write `{0}!` and one of its definitions",
+                        path.join("!")
                     )));
+                }
+                if arities.len() != arguments.len() {
+                    let (name, takes, has) = (path.join("!"), arities.len(), arguments.len());
+                    let plural = if takes == 1 { "" } else { "s" };
+                    return Err(node
+                        .at
+                        .mistake(format!("`{name}` takes {takes} argument{plural}, and has {has} here")));
                 }
                 let arities = arities.clone();
                 for (argument, arity) in iter::zip(arguments, arities) {
@@ -317,7 +263,7 @@ impl<'a> Names<'a> {
             Form::Record(_, fields) => {
                 for (place, (name, value)) in fields.iter().enumerate() {
                     if fields[..place].iter().any(|(other, _)| other == name) {
-                        return Err(node.at.refuse(format!("a record with two fields {name}")));
+                        return Err(node.at.mistake(format!("this record has the field {name} twice")));
                     }
                     parts.push(self.check(value, scope)?);
                 }
@@ -352,7 +298,12 @@ impl<'a> Names<'a> {
         }
     }
 
-    fn check_argument(&mut self, node: &'a Node, arity: usize, scope: Scope) -> Result<Leveled, Refusal> {
+    pub(super) fn check_argument(
+        &mut self,
+        node: &'a Node,
+        arity: usize,
+        scope: Scope,
+    ) -> Result<Leveled, Fault> {
         match &node.form {
             _ if arity == 0 => self.check(node, scope),
             Form::Lambda(parameters, body) if parameters.len() == arity => {
@@ -375,7 +326,7 @@ impl<'a> Names<'a> {
         at: &Place,
         scope: Scope,
         names: impl Iterator<Item = (&'a str, usize)>,
-    ) -> Result<Scope, Refusal> {
+    ) -> Result<Scope, Fault> {
         let names: Vec<_> =
             names.map(|(name, arity)| (name, self.entry(Meaning::Formal, vec![0; arity]))).collect();
         for &(_, entry) in &names {
@@ -384,7 +335,7 @@ impl<'a> Names<'a> {
         self.import(at, scope, &names)
     }
 
-    pub(super) fn resolve(&self, at: &Place, mut scope: Scope, path: &[String]) -> Result<usize, Refusal> {
+    pub(super) fn resolve(&self, at: &Place, mut scope: Scope, path: &[String]) -> Result<usize, Fault> {
         for name in &path[..path.len() - 1] {
             let Meaning::Instance(inner) = self.entries[self.find(at, scope, name)?].meaning else {
                 return Err(at.refuse(format!("`{name}!`, which selects a part of a definition")));
@@ -394,15 +345,18 @@ impl<'a> Names<'a> {
         self.find(at, scope, &path[path.len() - 1])
     }
 
-    pub(super) fn find(&self, at: &Place, scope: Scope, name: &str) -> Result<usize, Refusal> {
-        self.lookup(scope, name).ok_or_else(|| at.refuse(format!("`{name}`, which nothing defines")))
+    pub(super) fn find(&self, at: &Place, scope: Scope, name: &str) -> Result<usize, Fault> {
+        self.lookup(scope, name).ok_or_else(|| self.unknown(at, scope, name))
     }
 
     pub(super) fn lookup(&self, scope: Scope, name: &str) -> Option<usize> {
+        self.visible(scope).find(|(it, _)| *it == name).map(|(_, entry)| entry)
+    }
+
+    /// The names in a scope with their entries, the innermost first.
+    pub(super) fn visible(&self, scope: Scope) -> impl Iterator<Item = (&'a str, usize)> {
         let link = |scope: Scope| scope.0.map(|link| &self.links[link]);
-        iter::successors(link(scope), |(.., outer)| link(*outer))
-            .find(|(it, ..)| *it == name)
-            .map(|(_, entry, _)| *entry)
+        iter::successors(link(scope), move |(.., outer)| link(*outer)).map(|(name, entry, _)| (*name, *entry))
     }
 
     pub(super) fn bind(&mut self, scope: Scope, name: &'a str, meaning: Meaning<'a>) -> Scope {
@@ -419,7 +373,7 @@ impl<'a> Names<'a> {
         self.entries.push(Entry {
             meaning,
             arities,
-            is_instantiated: false,
+            instance: None,
             leveled: Leveled::default(),
             parameters: Vec::new(),
             most: Level::Temporal,

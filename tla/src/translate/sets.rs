@@ -7,7 +7,7 @@ use tla_checker::{
 };
 
 use super::{
-    Refusal,
+    Fault,
     build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
@@ -238,12 +238,17 @@ impl<'a> Lowering<'a> {
             return Ok((bound.into_iter().rfold(Expr::SetEnum(vec![body]), union), self.kinds.set(kind)));
         }
         if sign == r"\A" || sign == r"\E" {
-            let body = self.formula(body, cx)?;
+            let (of_sets, body) = (self.level, self.formula(body, cx)?);
+            if of_sets > Level::Constant && self.level == Level::Temporal {
+                return Err(self
+                    .at
+                    .refuse("a temporal formula within a quantifier over a set that is not constant"));
+            }
             let (is_guard, is_exists) = (self.tries_all(cx), sign == r"\E");
             let is_value = cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model();
             // The engines try only numbers in the same order. TLC may fail at any other element before it gets to the one that decides.
             let is_unordered = (is_guard || is_value)
-                && !bound.iter().all(|(.., kind)| self.kinds.is_number(*kind))
+                && !bound.iter().all(|(.., kind)| self.kinds.is(*kind, Kind::NUMBER))
                 && !self.at.is_confirmed();
             let quantify = |body: Expr, (name, set, _): Bound| match sign {
                 _ if is_unordered || is_guard && is_exists => {
@@ -291,7 +296,7 @@ impl<'a> Lowering<'a> {
         &mut self,
         binders: &'a [Binder],
         cx: Context,
-    ) -> Result<(Arc<str>, Expr, Kind, Scope), Refusal> {
+    ) -> Result<(Arc<str>, Expr, Kind, Scope), Fault> {
         let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
         let whole = self.fresh("key");
         let part = |place: usize| call2(Expr::FnApp, Expr::Var(whole.clone()), int(place as i64 + 1));
@@ -305,7 +310,7 @@ impl<'a> Lowering<'a> {
         Ok((whole.clone(), self.sized(Expr::Cartesian(sets)), self.kinds.tuple(&kinds), scope))
     }
 
-    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<Bound>, Scope), Refusal> {
+    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<Bound>, Scope), Fault> {
         self.bind_to(binders, cx, &|_, name| name)
     }
 
@@ -315,7 +320,7 @@ impl<'a> Lowering<'a> {
         binders: &'a [Binder],
         cx: Context,
         value: &dyn Fn(usize, Expr) -> Expr,
-    ) -> Result<(Vec<Bound>, Scope), Refusal> {
+    ) -> Result<(Vec<Bound>, Scope), Fault> {
         let (mut bound, mut scope) = (Vec::new(), cx.scope);
         for Binder { names, is_tuple, set } in binders {
             let set = set.as_ref().ok_or_else(|| {

@@ -2,7 +2,7 @@
 use std::sync::Arc;
 
 use super::{
-    Place, Refusal,
+    Fault, Place,
     tokens::{END, Sort, Token},
 };
 
@@ -47,6 +47,17 @@ pub(super) struct Node {
     pub(super) form: Form,
 }
 
+impl Node {
+    /// The sign and the operands of a construct of the language, within any parentheses.
+    pub(super) fn as_builtin(&self) -> Option<(&'static str, &[Node])> {
+        match &self.form {
+            Form::Builtin("(", inner) => inner[0].as_builtin(),
+            Form::Builtin(sign, operands) => Some((sign, operands)),
+            _ => None,
+        }
+    }
+}
+
 pub(super) enum Form {
     Number(i64),
     Text(String),
@@ -62,6 +73,8 @@ pub(super) enum Form {
     Lambda(Vec<Parameter>, Box<Node>),
     /// The function, and each path with its new value.
     Except(Box<Node>, Vec<(Vec<Node>, Node)>),
+    /// The body of a definition that the parser has skipped, and why.
+    Unreadable(Fault),
 }
 
 /// `x, y \in S`, or `<<x, y>> \in S`.
@@ -71,9 +84,11 @@ pub(super) struct Binder {
     pub(super) set: Option<Node>,
 }
 
+type Head = (String, Vec<Parameter>, Option<Vec<Binder>>);
+
 pub(super) struct Parser<'a> {
     file: &'a Arc<str>,
-    tokens: &'a [Token],
+    pub(super) tokens: &'a [Token],
     pub(super) next: usize,
     /// The column of the innermost bullet. A token at or left of it ends the item.
     pub(super) bullet: usize,
@@ -85,7 +100,7 @@ impl<'a> Parser<'a> {
         Parser { file, tokens, next: 0, bullet: 0, depth: 0 }
     }
 
-    pub(super) fn module(mut self) -> Result<Module, Refusal> {
+    pub(super) fn module(mut self) -> Result<Module, Fault> {
         let at = self.place();
         self.expect("----")?;
         self.expect("MODULE")?;
@@ -104,14 +119,14 @@ impl<'a> Parser<'a> {
         }
         while !self.is(END) {
             if !self.take("----") {
-                self.unit(&mut units)?;
+                self.unit_or_skip(&mut units)?;
             }
         }
         Ok(Module { name, at, units })
     }
 
     /// Reads one declaration or definition. A declaration of several names adds a unit for each.
-    pub(super) fn unit(&mut self, units: &mut Vec<Unit>) -> Result<(), Refusal> {
+    pub(super) fn unit(&mut self, units: &mut Vec<Unit>) -> Result<(), Fault> {
         let (at, is_local) = (self.place(), self.take("LOCAL"));
         let all = if self.is("INSTANCE") {
             vec![self.instance(None)?]
@@ -125,6 +140,8 @@ impl<'a> Parser<'a> {
             self.list(Self::parameter)?.into_iter().map(What::Recursive).collect()
         } else if self.take("ASSUME") {
             self.statement(What::Assumption)?
+        } else if self.is("AXIOM") {
+            return Err(at.refuse("an AXIOM"));
         } else if self.take("THEOREM") {
             self.statement(What::Theorem)?
         } else {
@@ -135,7 +152,7 @@ impl<'a> Parser<'a> {
     }
 
     /// An assumption or a theorem with a name is also a definition of that name.
-    fn statement(&mut self, state: fn(Node) -> What) -> Result<Vec<What>, Refusal> {
+    fn statement(&mut self, state: fn(Node) -> What) -> Result<Vec<What>, Fault> {
         if !self.is_ahead(1, "==") {
             return Ok(vec![state(self.expression()?)]);
         }
@@ -143,8 +160,9 @@ impl<'a> Parser<'a> {
         Ok(vec![self.definition()?, state(named)])
     }
 
-    fn definition(&mut self) -> Result<What, Refusal> {
-        let (at, mut name) = (self.place(), self.name()?);
+    /// Reads a definition up to its `==`: the name, and the parameters of an operator or the binders of a function.
+    pub(super) fn head(&mut self) -> Result<Head, Fault> {
+        let mut name = self.name()?;
         let (mut parameters, mut binders) = (Vec::new(), None);
         if self.take("(") {
             parameters = self.list(Self::parameter)?;
@@ -152,11 +170,19 @@ impl<'a> Parser<'a> {
         } else if self.take("[") {
             binders = Some(self.binders()?);
             self.expect("]")?;
+        } else if let Some(operator) = self.postfix_operator() {
+            parameters = vec![Parameter { name, arity: 0 }];
+            name = operator.to_owned();
         } else if let Some(operator) = self.definable_operator() {
             parameters = vec![Parameter { name, arity: 0 }, Parameter { name: self.name()?, arity: 0 }];
             name = operator.to_owned();
         }
         self.expect("==")?;
+        Ok((name, parameters, binders))
+    }
+
+    fn definition(&mut self) -> Result<What, Fault> {
+        let (at, (name, parameters, binders)) = (self.place(), self.head()?);
         if self.is("INSTANCE") {
             if !parameters.is_empty() || binders.is_some() {
                 return Err(at.refuse("an INSTANCE with parameters"));
@@ -172,7 +198,7 @@ impl<'a> Parser<'a> {
         Ok(What::Definition(Definition { name, parameters, body, is_recursive_function }))
     }
 
-    fn instance(&mut self, name: Option<String>) -> Result<What, Refusal> {
+    fn instance(&mut self, name: Option<String>) -> Result<What, Fault> {
         self.expect("INSTANCE")?;
         let module = self.name()?;
         let substitution = |parser: &mut Self| {
@@ -184,7 +210,7 @@ impl<'a> Parser<'a> {
         Ok(What::Instance { name, module, with })
     }
 
-    pub(super) fn parameter(&mut self) -> Result<Parameter, Refusal> {
+    pub(super) fn parameter(&mut self) -> Result<Parameter, Fault> {
         let (name, mut arity) = (self.name()?, 0);
         if self.take("(") {
             arity = self.list(|parser| parser.expect("_"))?.len();
@@ -194,10 +220,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads one or more items with commas between them.
-    pub(super) fn list<T>(
-        &mut self,
-        item: impl Fn(&mut Self) -> Result<T, Refusal>,
-    ) -> Result<Vec<T>, Refusal> {
+    pub(super) fn list<T>(&mut self, item: impl Fn(&mut Self) -> Result<T, Fault>) -> Result<Vec<T>, Fault> {
         let mut items = vec![item(self)?];
         while self.take(",") {
             items.push(item(self)?);
@@ -205,8 +228,9 @@ impl<'a> Parser<'a> {
         Ok(items)
     }
 
-    pub(super) fn name(&mut self) -> Result<String, Refusal> {
-        let token = self.peek().filter(|token| token.sort == Sort::Name).ok_or_else(|| self.unexpected())?;
+    pub(super) fn name(&mut self) -> Result<String, Fault> {
+        let token =
+            self.peek().filter(|token| token.sort == Sort::Name).ok_or_else(|| self.unexpected("a name"))?;
         self.next += 1;
         Ok(token.text.clone())
     }
@@ -235,20 +259,11 @@ impl<'a> Parser<'a> {
         is_there
     }
 
-    pub(super) fn expect(&mut self, sign: &str) -> Result<(), Refusal> {
-        if self.take(sign) { Ok(()) } else { Err(self.unexpected()) }
+    pub(super) fn expect(&mut self, sign: &str) -> Result<(), Fault> {
+        if self.take(sign) { Ok(()) } else { Err(self.unexpected(&format!("`{sign}`"))) }
     }
 
     pub(super) fn place(&self) -> Place {
         Place { file: self.file.clone(), line: self.ahead(0).line }
-    }
-
-    pub(super) fn unexpected(&self) -> Refusal {
-        let Token { text, column, .. } = self.ahead(0);
-        if ["BY", "PROOF", "OBVIOUS", "OMITTED"].contains(&&**text) {
-            return self.place().refuse("a proof");
-        }
-        let why = if self.peek().is_some() { "" } else { r", which is not to the right of its /\ or \/" };
-        self.place().refuse(format!("`{text}` in column {column}{why}"))
     }
 }

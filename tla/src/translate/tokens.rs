@@ -1,7 +1,7 @@
 //! Splits a module or a cfg into tokens, as SANY does.
 use std::{ops::Range, sync::Arc};
 
-use super::{Place, Refusal};
+use super::{Fault, Place};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Sort {
@@ -10,6 +10,8 @@ pub(super) enum Sort {
     Text,
     /// An operator, a bracket or a reserved word, in one of its spellings.
     Sign,
+    /// Something that the parser does not take. The text names it.
+    Unsupported,
 }
 
 #[derive(Clone, Debug)]
@@ -24,7 +26,7 @@ pub(super) struct Token {
 /// The last token of every module and cfg.
 pub(super) const END: &str = "====";
 
-const RESERVED: &str = "ACTION ASSUME ASSUMPTION AXIOM BY CASE CHOOSE CONSTANT CONSTANTS COROLLARY DEF DEFINE DEFS DOMAIN ELSE \
+pub(super) const RESERVED: &str = "ACTION ASSUME ASSUMPTION AXIOM BY CASE CHOOSE CONSTANT CONSTANTS COROLLARY DEF DEFINE DEFS DOMAIN ELSE \
     ENABLED EXCEPT EXTENDS HAVE HIDE IF IN INSTANCE LAMBDA LEMMA LET LOCAL MODULE NEW OBVIOUS OMITTED ONLY OTHER PICK PROOF \
     PROPOSITION PROVE QED RECURSIVE STATE SUBSET SUFFICES TAKE TEMPORAL THEN THEOREM UNCHANGED UNION USE VARIABLE VARIABLES WITH \
     WITNESS _";
@@ -33,7 +35,7 @@ const RESERVED: &str = "ACTION ASSUME ASSUMPTION AXIOM BY CASE CHOOSE CONSTANT C
 const SIGNS: &str = r"-+-> (\X) <=> |-> >>_ ... ::= (+) (-) (.) (/) == => =< =| <= >= /= /\ \/ << >> <- -> <> [] ]_ ~> .. :: := :> <: @@
     ++ -- ** // ^^ ## %% && || !! ?? $$ |- |= -| ^+ ^* ^# ( ) [ ] { } , : . ! @ ' = # < > ~ + - * / ^ % & | $ \";
 
-const SPELLINGS: &[(&str, &str)] = &[
+pub(super) const SPELLINGS: &[(&str, &str)] = &[
     ("/=", "#"),
     ("=<", "<="),
     (r"\leq", "<="),
@@ -51,6 +53,9 @@ const SPELLINGS: &[(&str, &str)] = &[
     (r"\exists", r"\E"),
     ("(+)", r"\oplus"),
     ("(-)", r"\ominus"),
+    ("(.)", r"\odot"),
+    ("(/)", r"\oslash"),
+    (r"(\X)", r"\otimes"),
     ("CONSTANTS", "CONSTANT"),
     ("VARIABLES", "VARIABLE"),
     ("ASSUMPTION", "ASSUME"),
@@ -60,12 +65,13 @@ const SPELLINGS: &[(&str, &str)] = &[
 ];
 
 /// The tokens from a module's first line to its last. Text before and after these is no part of the module.
-pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Refusal> {
+pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault> {
     let is_head =
         |at: &usize| text[*at..].trim_start_matches('-').trim_start_matches(' ').starts_with("MODULE");
     let start = text.match_indices("----").map(|(at, _)| at).find(is_head);
-    let start = start
-        .ok_or_else(|| Place { file: file.clone(), line: 1 }.refuse("no line `---- MODULE Name ----`"))?;
+    let start = start.ok_or_else(|| {
+        Place { file: file.clone(), line: 1 }.mistake("there is no line `---- MODULE Name ----`")
+    })?;
     let mut lexer = Lexer { file, rest: text, line: 1, column: 1 };
     lexer.skip(start);
     let mut tokens = Vec::new();
@@ -76,10 +82,10 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Refus
             return Ok(tokens);
         }
     }
-    Err(lexer.refuse("a module without a last line `====`"))
+    Err(lexer.mistake("the module lacks its last line, `====`"))
 }
 
-pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Refusal> {
+pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault> {
     let mut lexer = Lexer { file, rest: text, line: 1, column: 1 };
     let mut tokens = Vec::new();
     while let Some(token) = lexer.token()? {
@@ -89,20 +95,42 @@ pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Refusal>
     Ok(tokens)
 }
 
-/// The names in any cfg, each with its range of bytes. What is no token is passed over, since TLC may still read it.
-pub(crate) fn cfg_words(text: &str) -> Vec<(Range<usize>, String)> {
-    let (mut lexer, mut words) = (Lexer { file: &Arc::from(""), rest: text, line: 1, column: 1 }, Vec::new());
+/// The tokens of any text, each with the place of its end. What is no token is passed over, since TLC may still read it.
+fn of_any(text: &str) -> Vec<(usize, Token)> {
+    let (mut lexer, mut tokens) =
+        (Lexer { file: &Arc::from(""), rest: text, line: 1, column: 1 }, Vec::new());
     while !lexer.rest.is_empty() {
         match lexer.token() {
-            Ok(Some(token)) if token.sort == Sort::Name => {
-                let end = text.len() - lexer.rest.len();
-                words.push((end - token.text.len()..end, token.text));
-            }
-            Ok(_) => {}
+            Ok(token) => tokens.extend(token.map(|token| (text.len() - lexer.rest.len(), token))),
             Err(_) => lexer.skip(lexer.rest.chars().next().map_or(0, char::len_utf8)),
         }
     }
-    words
+    tokens
+}
+
+/// The names and keywords in any cfg, each with its range of bytes.
+pub(crate) fn cfg_words(text: &str) -> Vec<(Range<usize>, String)> {
+    let words = of_any(text)
+        .into_iter()
+        .filter(|(_, it)| it.sort == Sort::Name || it.sort == Sort::Sign && it.text == "CONSTANT");
+    words.map(|(end, token)| (end - token.text.len()..end, token.text)).collect()
+}
+
+/// The names of the modules that any module extends or instantiates.
+pub(crate) fn imports(text: &str) -> Vec<String> {
+    let (mut names, mut is_list, mut is_next) = (Vec::new(), false, false);
+    for (_, Token { sort, text, .. }) in of_any(text) {
+        match (sort, &*text) {
+            (Sort::Name, _) if is_next => {
+                names.push(text);
+                is_next = false;
+            }
+            (Sort::Sign, "EXTENDS" | "INSTANCE") => (is_list, is_next) = (text == "EXTENDS", true),
+            (Sort::Sign, ",") if is_list => is_next = true,
+            _ => (is_list, is_next) = (false, false),
+        }
+    }
+    names
 }
 
 struct Lexer<'a> {
@@ -113,7 +141,7 @@ struct Lexer<'a> {
 }
 
 impl Lexer<'_> {
-    fn token(&mut self) -> Result<Option<Token>, Refusal> {
+    fn token(&mut self) -> Result<Option<Token>, Fault> {
         self.skip_blanks()?;
         let rest = self.rest;
         let Some(first) = rest.chars().next() else { return Ok(None) };
@@ -138,19 +166,21 @@ impl Lexer<'_> {
             && run(1, |c| c.is_ascii_digit()) > 1
             && rest[run(1, |c| c.is_ascii_digit())..].starts_with('>')
         {
-            return Err(self.refuse("a proof"));
+            (Sort::Unsupported, run(1, |c| c.is_ascii_digit()) + 1, "a proof")
         } else if first == '"' {
-            let end = run(1, |c| (' '..='~').contains(&c) && c != '"' && c != '\\');
-            if !rest[end..].starts_with('"') {
-                return Err(self.refuse("a string with an escape, a character beyond ASCII, or no end"));
-            }
-            (Sort::Text, end + 1, &rest[1..end])
+            return self.string().map(Some);
         } else if first == '\\' && rest[1..].starts_with(|c: char| c.is_ascii_alphabetic()) {
             let end = run(1, |c| c.is_ascii_alphanumeric());
-            (Sort::Sign, end, &rest[..end])
+            match rest[..end].contains(|c: char| c.is_ascii_digit()) || rest[1..].starts_with(['h', 'H']) {
+                true => (Sort::Unsupported, end, "a number in another base than ten"),
+                false => (Sort::Sign, end, &rest[..end]),
+            }
+        } else if !first.is_ascii() {
+            (Sort::Unsupported, first.len_utf8(), "a character beyond ASCII")
         } else {
             let sign = SIGNS.split_whitespace().find(|sign| rest.starts_with(sign));
-            let sign = sign.ok_or_else(|| self.refuse(&format!("the character `{first}`")))?;
+            let sign =
+                sign.ok_or_else(|| self.mistake(&format!("the character `{first}` is no part of TLA+")))?;
             (Sort::Sign, sign.len(), sign)
         };
         let spelling = SPELLINGS.iter().find(|(other, _)| sort == Sort::Sign && *other == text);
@@ -160,7 +190,34 @@ impl Lexer<'_> {
         Ok(Some(token))
     }
 
-    fn skip_blanks(&mut self) -> Result<(), Refusal> {
+    fn string(&mut self) -> Result<Token, Fault> {
+        let mut token = Token { sort: Sort::Text, text: String::new(), line: self.line, column: self.column };
+        let mut letters = self.rest.char_indices().skip(1).take_while(|(_, letter)| *letter != '\n');
+        while let Some((place, letter)) = letters.next() {
+            let letter = match letter {
+                '"' => {
+                    self.skip(place + 1);
+                    if token.sort == Sort::Unsupported {
+                        token.text = "a string with a character beyond ASCII, or a rare escape".into();
+                    }
+                    return Ok(token);
+                }
+                '\\' => match letters.next() {
+                    Some((_, 'n')) => Some('\n'),
+                    Some((_, 't')) => Some('\t'),
+                    other => other.map(|(_, letter)| letter).filter(|letter| ['"', '\\'].contains(letter)),
+                },
+                _ => Some(letter).filter(|letter| (' '..='~').contains(letter)),
+            };
+            match letter {
+                Some(letter) => token.text.push(letter),
+                None => token.sort = Sort::Unsupported,
+            }
+        }
+        Err(self.mistake("this string has no closing quotation mark"))
+    }
+
+    fn skip_blanks(&mut self) -> Result<(), Fault> {
         let (mut depth, mut opened) = (0, self.line);
         while let Some(first) = self.rest.chars().next() {
             if self.rest.starts_with("(*") {
@@ -179,7 +236,9 @@ impl Lexer<'_> {
             }
         }
         if depth > 0 {
-            return Err(Place { file: self.file.clone(), line: opened }.refuse("a comment without an end"));
+            return Err(
+                Place { file: self.file.clone(), line: opened }.mistake("this comment has no end, `*)`")
+            );
         }
         Ok(())
     }
@@ -196,7 +255,7 @@ impl Lexer<'_> {
         self.rest = rest;
     }
 
-    fn refuse(&self, what: &str) -> Refusal {
-        Place { file: self.file.clone(), line: self.line }.refuse(what)
+    fn mistake(&self, what: &str) -> Fault {
+        Place { file: self.file.clone(), line: self.line }.mistake(what)
     }
 }

@@ -2,6 +2,9 @@
 //! algorithm.
 mod models;
 mod modules;
+mod reports;
+mod typos;
+mod instances;
 mod edits;
 mod constants;
 mod follow;

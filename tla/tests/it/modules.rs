@@ -10,7 +10,7 @@ fn specs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/specs")
 }
 
-fn in_words(report: &Report) -> String {
+pub(crate) fn in_words(report: &Report) -> String {
     match &report.outcome.verdict {
         Verdict::Holds => format!("{} states", report.outcome.distinct),
         Verdict::Violated(violation) => violation.to_string(),
@@ -18,18 +18,18 @@ fn in_words(report: &Report) -> String {
 }
 
 /// An empty temporary folder.
-fn scratch() -> Shelf {
+pub(crate) fn scratch() -> Shelf {
     Shelf::at(Path::new(env!("CARGO_MANIFEST_DIR"))).copy("src").expect("a temporary folder")
 }
 
-fn check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
+pub(crate) fn check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
     let shelf = scratch();
     Module { tla: shelf.write("M.tla", tla)?, cfg: shelf.write("M.cfg", cfg)? }
         .check(Some(Engine::TlaChecker))
 }
 
 /// A module whose sixth line is this text.
-fn with_line(line: &str) -> String {
+pub(crate) fn with_line(line: &str) -> String {
     let head =
         "---- MODULE M ----\nEXTENDS Integers, Sequences, TLC\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x";
     format!("{head}\n{line}\n====\n")
@@ -52,6 +52,12 @@ fn verdicts_are_those_of_tlc() {
         ("Clock", Some("constraint"), "Early"),
         ("Clock", Some("Clock.ends.cfg"), "2 states"),
         ("Clock", Some("initial"), "Quiet"),
+        ("Clock", Some("no_ring"), "Rings"),
+        ("Clock", Some("bounded"), "3 states"),
+        ("Multisets", None, "0 states"),
+        ("Tokens", Some("symmetry"), "9 states"),
+        ("Tokens", Some("view"), "9 states"),
+        ("Tokens", Some("assert"), "the Assert \"two holders\""),
     ] {
         let found = Module::find(&specs().join(format!("{module}.tla")), cfg)
             .and_then(|it| it.check(Some(Engine::TlaChecker)));
@@ -75,19 +81,13 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         (r#"Inv == (CHOOSE s \in {"b", "a"} : TRUE) = "a""#, "CHOOSE among several"),
         ("Inv == \\A k \\in Nat : k < 200", "infinitely many"),
         ("Inv == \\E f \\in [1..20 -> 1..3] : TRUE", "more than 200000"),
-        ("Inv == TRUE /\\ TRUE \\/ TRUE", "without parentheses"),
-        ("Inv == 2 * -3 < 0", "without parentheses"),
         ("Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>", "cannot evaluate"),
-        ("Inv == \\A x \\in {1} : TRUE", "second meaning"),
-        ("Inv == TRUE  Unused == y", "`y`, which nothing defines"),
-        ("Inv == Later  Later == TRUE", "`Later`"),
-        ("Inv == Cardinality({}) = 0", "`Cardinality`"),
+        ("RECURSIVE R(_)  R(F(_)) == F(R(F))  Inv == R(LAMBDA k : k)", "takes an operator"),
         ("Inv == RandomElement({1}) = 1", "RandomElement"),
-        (r#"Inv == Assert(x = 0, "x")"#, "Assert"),
+        (r#"Inv == \E s \in {"a", "b"} : s = "a" \/ Assert(FALSE, s)"#, "an Assert that fails where"),
+        (r#"Inv == ToString({x}) # "a""#, "ToString"),
         ("Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]", "recursion"),
         ("Inv == TRUE  INSTANCE SequencesExt", "SequencesExt"),
-        ("Inv == TRUE  THEOREM Inv BY DEF Inv", "a proof"),
-        ("Inv == TRUE ?", "`?`"),
     ] {
         is_refused(line, "INIT Init NEXT Next INVARIANT Inv", ("M.tla", 6), construct);
     }
@@ -96,11 +96,13 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         let refused = check(&with_line(step), "INIT Init NEXT Step");
         assert!(matches!(refused, Err(TlaError::Refused { .. })), "{step}: {refused:?}");
     }
-    for section in ["SYMMETRY", "VIEW", "ACTION_CONSTRAINT", "ALIAS", "POSTCONDITION"] {
-        is_refused("", &format!("INIT Init NEXT Next\n{section} Init"), ("M.cfg", 2), section);
-    }
-    is_refused("Inv == x' = x", "INIT Init NEXT Next\nINVARIANT Inv", ("M.cfg", 2), "primes");
-    is_refused("CONSTANT N", "INIT Init NEXT Next", ("M.tla", 6), "the constant N");
+    is_refused("", "INIT Init NEXT Next\nPOSTCONDITION Init", ("M.cfg", 2), "POSTCONDITION");
+    is_refused(
+        r"P == \A k \in {x} : [](x = k)",
+        "INIT Init NEXT Next PROPERTY P",
+        ("M.tla", 6),
+        "not constant",
+    );
     is_refused("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2), "shape");
 }
 
@@ -130,7 +132,7 @@ fn an_error_that_a_short_cut_would_skip_is_refused() {
 }
 
 #[test]
-fn a_level_error_is_refused_also_in_an_unused_definition() {
+fn a_level_error_is_reported_also_in_an_unused_definition() {
     for line in [
         "U == x''",
         "U == [](x' = x)",
@@ -142,7 +144,8 @@ fn a_level_error_is_refused_also_in_an_unused_definition() {
         "U == {[]Init} = {}",
         "Set(v) == v' = 1  Pass(v) == Set(v)  U == Pass(x')",
     ] {
-        is_refused(line, "INIT Init NEXT Next", ("M.tla", 6), "level error");
+        let said = check(&with_line(line), "INIT Init NEXT Next").expect_err(line).to_string();
+        assert!(said.contains("M.tla:6: a level error"), "{line}: {said}");
     }
     let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
     assert_eq!(in_words(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
@@ -150,7 +153,7 @@ fn a_level_error_is_refused_also_in_an_unused_definition() {
     is_refused("D == {}", "INIT Init NEXT Next\nCONSTANT STRING <- D", ("M.cfg", 2), "STRING");
 }
 
-fn is_refused(line: &str, cfg: &str, (file, number): (&str, usize), construct: &str) {
+pub(crate) fn is_refused(line: &str, cfg: &str, (file, number): (&str, usize), construct: &str) {
     let checked = check(&with_line(line), cfg);
     let Err(error @ TlaError::Refused { refusal, .. }) = &checked else { panic!("{line}: {checked:?}") };
     assert!(
@@ -204,15 +207,18 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
     assert!(matches!(followed(40_000), Ok(Followed::Rejected(_))), "{:?}", followed(40_000));
 }
 
-/// The specs of this crate skip the translation, so both readers have to agree on them.
+/// The checks of wrong edits skip the translation, so both readers have to agree.
 #[test]
 fn an_edited_copy_of_a_spec_has_the_same_states() {
     let shelf = Shelf::unpack().expect("a temporary folder");
+    let unvetted = Shelf::unpack().expect("a temporary folder").unvetted();
     for cfg in ["atomic-commit/MCTwoPhase.small", "paxos/MCConsensus.live", "paxos/MCVoting.small"] {
         let (model, file) = (shelf.model(cfg).expect("it is on the list"), format!("{cfg}.cfg"));
         assert!(shelf.is_built_in(cfg));
         shelf.write(&file, &(shelf.read(&file).expect("it is there") + "\n")).expect("it can be written");
         assert!(!shelf.is_built_in(cfg));
-        assert_eq!(model.compare(&Engine::TlaChecker.run(&shelf, model).expect(cfg)), Ok(()));
+        for shelf in [&shelf, &unvetted] {
+            assert_eq!(model.compare(&Engine::TlaChecker.run(shelf, model).expect(cfg)), Ok(()));
+        }
     }
 }

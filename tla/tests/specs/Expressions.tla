@@ -72,5 +72,9 @@ steps[a \in 0..1, b \in 0..1] == IF a = 0 THEN b ELSE 1 + steps[a - 1, b]
 ASSUME Sum(1..6) = 21 /\ IsOdd(7) /\ factorial[5] = 120 /\ {steps[key] : key \in DOMAIN steps} = 0..2
 a ++ b == a * 10 + b
 Hidden == 2
+k^+ == k + 1
+a \sqcup b == a \cup b
+ASSUME 2^+ * 2 = 6 /\ {1} \sqcup {2} = 1..2
+ASSUME ToString(-12) \o ToString(A) = "-12A" /\ "a\"" # "a\\" /\ TLCEval(1) = 1 /\ Print("shown", 2) = 2
 ASSUME 1 ++ 2 ++ 3 = 123 /\ Other!Of(2) = 7 /\ Shown = 1 /\ Hidden = 2
 ====

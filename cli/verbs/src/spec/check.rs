@@ -9,9 +9,11 @@ use std::{
 
 use anstream::{eprintln, print, println};
 use serde_json::json;
-use synod_tla::{Engine, Model, Outcome, Refusal, Shelf, TlaError, Verdict, Violation, When};
+use synod_tla::{
+    Engine, Model, Options, Outcome, PropertyVerdict, Report, Shelf, TlaError, Verdict, Violation, When,
+};
 
-use super::{SpecArgs, actions, film::Filmed, value::Value};
+use super::{SpecArgs, actions, film::Filmed, value::Value, verdicts};
 use synod_lab_core::sweep::hunt::hunt;
 
 use crate::{
@@ -48,22 +50,20 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
     let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
     let run = |place: u64| {
         let (model, began) = (models[place as usize], Instant::now());
-        (Checked::of(&shelf, model, self::engine(args)), began.elapsed())
+        (Checked::of(&shelf, model, &options(args)), began.elapsed())
     };
     let mut tell = |(checked, took): (Checked<'_>, Duration)| {
         worst = worst.max(checked.exit());
-        if let Ok(Outcome { verdict: Verdict::Violated(violation), .. }) = &checked.outcome {
+        if let Ok(Verdict::Violated(violation)) = checked.report.as_ref().map(|it| &it.outcome.verdict) {
             filmed.see(checked.model, violation, checked.exit() != Exit::Holds);
         }
         if args.json {
             documents.push(checked.json());
             return ControlFlow::Continue(());
         }
-        match &checked.outcome {
-            Ok(outcome) => {
-                if let Some(refusal) = &checked.refusal {
-                    println!("{refusal}; TLC checked the model");
-                }
+        match &checked.report {
+            Ok(report @ Report { outcome, .. }) => {
+                verdicts::print_remarks(report);
                 println!(
                     "{:width$}  {}  ({:.1} s)",
                     checked.model.cfg,
@@ -77,9 +77,13 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
                         "{}",
                         story(
                             violation,
-                            actions::told(&shelf, checked.engine(engine), checked.model, &violation.story)
+                            actions::told(&shelf, report.engine, checked.model, &violation.story)
                         )
                     );
+                }
+                // A list of all of Synod's models stays at one line for each.
+                if !args.cfg.is_empty() || !shelf.is_built_in(&checked.model.cfg) {
+                    verdicts::print_with_actions(report);
                 }
             }
             Err(error) => {
@@ -108,8 +112,12 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
 }
 
 /// The engine that the command line names.
-pub(super) fn engine(args: &SpecArgs) -> Option<Engine> {
+fn engine(args: &SpecArgs) -> Option<Engine> {
     Engine::ALL.into_iter().find(|engine| args.engine.as_deref() == Some(engine.name()))
+}
+
+pub(super) fn options(args: &SpecArgs) -> Options {
+    Options::default().engine(engine(args)).memory(args.memory)
 }
 
 /// In a checkout its own specs count, since the user may have edited them after the build.
@@ -182,33 +190,23 @@ fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
 
 struct Checked<'a> {
     model: &'a Model,
-    outcome: Result<Outcome, TlaError>,
-    /// Why TLC took over from the built-in engine.
-    refusal: Option<Refusal>,
-    checks_deadlock: bool,
+    report: Result<Report, TlaError>,
+    verdicts: Vec<PropertyVerdict>,
 }
 
 impl<'a> Checked<'a> {
-    fn of(shelf: &Shelf, model: &'a Model, engine: Option<Engine>) -> Self {
-        let (outcome, refusal) = match engine.unwrap_or(Engine::TlaChecker).run(shelf, model) {
-            Err(TlaError::Refused { refusal, .. }) if engine.is_none() => match Engine::Tlc.run(shelf, model)
-            {
-                Err(TlaError::NoTlc { why }) => (Err(TlaError::Refused { refusal, no_tlc: Some(why) }), None),
-                outcome => (outcome, Some(refusal)),
-            },
-            outcome => (outcome, None),
-        };
-        let outcome = outcome.map_err(|error| match error {
+    fn of(shelf: &Shelf, model: &'a Model, options: &Options) -> Self {
+        let report = shelf.check(model, options).map_err(|error| match error {
             TlaError::BadSpec { why, .. } if !shelf.is_built_in(&model.cfg) => {
                 TlaError::BadModule { path: shelf.module(model).tla, why }
             }
             error => error,
         });
-        Checked { model, outcome, refusal, checks_deadlock: shelf.checks_deadlock(model) }
-    }
-
-    fn engine(&self, asked: Engine) -> Engine {
-        if self.refusal.is_some() { Engine::Tlc } else { asked }
+        let verdicts = match &report {
+            Ok(report) => report.verdicts.clone(),
+            Err(error) => shelf.module(model).verdicts_after(error),
+        };
+        Checked { model, report, verdicts }
     }
 
     fn line(&self, outcome: &Outcome) -> String {
@@ -220,27 +218,33 @@ impl<'a> Checked<'a> {
     }
 
     fn exit(&self) -> Exit {
-        match &self.outcome {
-            Ok(outcome) if self.model.compare(outcome).is_ok() => Exit::Holds,
+        match &self.report {
+            Ok(report) if self.model.compare(&report.outcome).is_ok() => Exit::Holds,
             Ok(_) => Exit::Violated,
             Err(error) => exit(error),
         }
     }
 
     fn json(&self) -> serde_json::Value {
-        let cfg = &self.model.cfg;
-        match &self.outcome {
-            Ok(outcome) => json!({
+        let (cfg, verdicts) = (&self.model.cfg, verdicts::json(&self.verdicts));
+        match &self.report {
+            Ok(report @ Report { outcome, .. }) => json!({
                 "cfg": cfg,
                 "as_expected": self.model.compare(outcome).is_ok(),
                 "holds": outcome.verdict == Verdict::Holds,
                 "distinct": outcome.distinct,
                 "depth": outcome.depth,
                 "difference": self.model.compare(outcome).err(),
-                "checks_deadlock": self.checks_deadlock,
-                "left_to_tlc": self.refusal.as_ref().map(ToString::to_string),
+                "checks_deadlock": report.checks_deadlock,
+                "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
+                "verdicts": verdicts,
+                "never_fired": report.never_fired,
+                "warnings": report.warnings,
+                "notes": report.notes,
             }),
-            Err(error) => json!({ "cfg": cfg, "as_expected": false, "error": error.to_string() }),
+            Err(error) => {
+                json!({ "cfg": cfg, "as_expected": false, "error": error.to_string(), "verdicts": verdicts })
+            }
         }
     }
 }
@@ -252,6 +256,11 @@ pub(super) fn refuse(failure: &Failure) -> Exit {
 
 pub(crate) fn complain(error: &TlaError) -> Exit {
     eprintln!("error: {error}");
+    if matches!(error, TlaError::LimitReached { limit: "memory", .. }) {
+        eprintln!(
+            "  try a larger --memory, smaller constants, or --engine tlc. If a variable can grow without end, bound it with a CONSTRAINT"
+        );
+    }
     exit(error)
 }
 

@@ -3,12 +3,13 @@ use std::{path::Path, time::Instant};
 
 use anstream::{eprintln, print, println};
 use serde_json::{Map, Value as Json, json};
-use synod_tla::{Module, Moment, Report, TlaError, Verdict, Violation};
+use synod_tla::{Module, Moment, PropertyVerdict, Report, TlaError, Verdict, Violation};
 
 use super::{
     SpecArgs,
-    check::{complain, engine, exit, refuse, story},
+    check::{complain, exit, options, refuse, story},
     film::Filmed,
+    verdicts,
 };
 use crate::exit::Exit;
 
@@ -22,19 +23,13 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Exit {
         Err(failure) => return refuse(&failure),
     };
     let began = Instant::now();
-    let checked = Module::find(file, args.cfg.first().map(String::as_str))
-        .and_then(|it| Ok((it.check(engine(args))?, it)));
-    let (report, module) = match checked {
-        Ok(checked) => checked,
-        Err(error) if args.json => {
-            let is_refused = matches!(error, TlaError::Refused { .. });
-            println!(
-                "{:#}",
-                json!({ "exit": exit(&error) as u8, "error": error.to_string(), "refused": is_refused })
-            );
-            return exit(&error);
-        }
-        Err(error) => return complain(&error),
+    let module = match Module::find(file, args.cfg.first().map(String::as_str)) {
+        Ok(module) => module,
+        Err(error) => return without_verdict(args, &error, &[]),
+    };
+    let report = match module.check_with(&options(args)) {
+        Ok(report) => report,
+        Err(error) => return without_verdict(args, &error, &module.verdicts_after(&error)),
     };
     let verdict = if report.outcome.verdict == Verdict::Holds { Exit::Holds } else { Exit::Violated };
     let name = module.cfg.display().to_string();
@@ -46,17 +41,31 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Exit {
     filmed.write_own(&name, &report).map_or_else(|failure| refuse(&failure), |()| verdict)
 }
 
+fn without_verdict(args: &SpecArgs, error: &TlaError, open: &[PropertyVerdict]) -> Exit {
+    if args.json {
+        let (exit, is_refused) = (exit(error) as u8, matches!(error, TlaError::Refused { .. }));
+        let verdicts = verdicts::json(open);
+        println!(
+            "{:#}",
+            json!({ "exit": exit, "error": error.to_string(), "refused": is_refused, "verdicts": verdicts })
+        );
+    } else if complain(error) == Exit::Inconclusive {
+        verdicts::print(open);
+    }
+    exit(error)
+}
+
 fn print(name: &str, report: &Report, seconds: f32) {
-    if let Some(refusal) = &report.refusal {
-        println!("{refusal}; TLC checked the model");
-    }
-    for warning in &report.warnings {
-        eprintln!("warning: {warning}");
-    }
+    verdicts::print_remarks(report);
     let (outcome, by) = (&report.outcome, format!("({}, {seconds:.1} s)", report.engine));
     let Verdict::Violated(violation) = &outcome.verdict else {
         let deadlocks = if report.checks_deadlock { "no deadlock" } else { "deadlocks were not looked for" };
-        println!("{name}  holds: {outcome}; {deadlocks}  {by}");
+        if outcome.distinct == 0 {
+            println!("{name}  no state was checked, and no assumption is false  {by}");
+        } else {
+            println!("{name}  holds: {outcome}; {deadlocks}  {by}");
+        }
+        verdicts::print_with_actions(report);
         return;
     };
     println!("{name}  VIOLATED: {violation}  {by}");
@@ -71,6 +80,7 @@ fn print(name: &str, report: &Report, seconds: f32) {
         }
         None => {}
     }
+    verdicts::print_with_actions(report);
 }
 
 fn document(name: &str, report: &Report, exit: Exit) -> Json {
@@ -95,5 +105,9 @@ fn document(name: &str, report: &Report, exit: Exit) -> Json {
         "checks_deadlock": report.checks_deadlock,
         "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
         "warnings": report.warnings,
+        "verdicts": verdicts::json(&report.verdicts),
+        "never_fired": report.never_fired,
+        "notes": report.notes,
+        "printed": report.printed,
     })
 }

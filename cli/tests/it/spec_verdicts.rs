@@ -1,0 +1,134 @@
+//! `synod spec My.tla` says what it checked, and never "holds" of what it did not.
+use std::{fs, path::PathBuf};
+
+use serde_json::{Value as Json, json};
+
+use crate::{folder, program, stderr, stdout, synod};
+
+/// A folder with these modules, each a name and a body, and with a cfg for the last one.
+fn model(test: &str, modules: &[(&str, &str)], cfg: &str) -> PathBuf {
+    let here = folder(test);
+    for (name, body) in modules {
+        fs::write(here.join(format!("{name}.tla")), format!("---- MODULE {name} ----\n{body}\n====\n"))
+            .expect("it is written");
+    }
+    fs::write(here.join(format!("{}.cfg", modules[modules.len() - 1].0)), cfg).expect("it is written");
+    here
+}
+
+const COUNTER: &str =
+    "EXTENDS Integers\nVARIABLE x\nInit == x = 0\nNext == x' = (x + 1) % 4\nInv == x < 3\nKnown == x < 4";
+
+const QUEUE: &str = r"EXTENDS Integers, Sequences
+VARIABLES q, n
+Init == q = <<>> /\ n = 0
+Next == \E v \in 1..3 : q' = Append(q, [id |-> n, val |-> v]) /\ n' = n + 1";
+
+#[test]
+fn an_action_that_never_fires_is_named() {
+    let body = r"EXTENDS Integers
+VARIABLES x, y
+Init == x = 0 /\ y = 0
+Flip == x' = 1 - x /\ UNCHANGED y
+Break == y' = 7 /\ UNCHANGED <<x, y>>
+Next == Flip \/ Break
+Inv == y # 7";
+    let output =
+        synod(&model("spec-dead", &[("M", body)], "INIT Init NEXT Next INVARIANT Inv"), "spec M.tla");
+    assert!(output.status.success(), "{output:?}");
+    assert!(
+        stdout(&output).ends_with("  holds        Inv, deadlock freedom\n  never fired  Break\n"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_cfg_without_a_property_gets_a_warning() {
+    let here = model("spec-nothing", &[("M", COUNTER)], "INIT Init\nNEXT Next\nINVARIANT\n\\* Inv\n");
+    let output = synod(&here, "spec M.tla");
+    assert!(stderr(&output).contains("warning: the cfg names no INVARIANT"), "{output:?}");
+}
+
+#[test]
+fn the_document_has_a_verdict_for_each_property() {
+    let here = model("spec-document", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANTS Known Inv");
+    let document: Json = serde_json::from_slice(&synod(&here, "spec M.tla --json").stdout).expect("JSON");
+    let reason = "the search stopped at the violation of Inv";
+    let verdicts = json!([
+        { "property": "Known", "verdict": "not-checked", "reason": reason },
+        { "property": "Inv", "verdict": "violated" },
+        { "property": "deadlock freedom", "verdict": "not-checked", "reason": reason },
+    ]);
+    assert_eq!(document["verdicts"], verdicts);
+    let document: Json =
+        serde_json::from_slice(&synod(&here, "spec crdt --cfg small_three --json").stdout).expect("JSON");
+    assert_eq!(document["models"][0]["verdicts"][0]["verdict"], "holds");
+}
+
+#[test]
+fn a_model_without_an_end_stops_at_the_memory_limit() {
+    let here = model("spec-memory", &[("M", QUEUE)], "INIT Init NEXT Next");
+    let output = synod(&here, "spec M.tla --engine tla-checker --memory 4MB");
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    assert!(stderr(&output).contains("try a larger --memory"), "{output:?}");
+    assert!(
+        stdout(&output).contains("not checked  deadlock freedom (the search reached its memory limit"),
+        "{output:?}"
+    );
+}
+
+#[cfg(unix)]
+#[test]
+fn tlc_takes_over_a_model_that_proves_large() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let here = model("spec-takeover", &[("M", QUEUE)], "INIT Init NEXT Next");
+    let says =
+        |code, text| format!("echo '@!@!@STARTMSG {code}:0 @!@!@\n{text}\n@!@!@ENDMSG {code} @!@!@'\n");
+    let java = format!(
+        "#!/bin/sh\n{}{}",
+        says(2193, "No error"),
+        says(2199, "9 states generated, 28669 distinct states found")
+    );
+    fs::write(here.join("java"), java).expect("it is written");
+    fs::set_permissions(here.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
+    for line in ["spec M.tla --memory 1MB", "spec crdt --cfg large --memory 100KB"] {
+        let output = program(&here, line).env("PATH", &here).env("TLA2TOOLS_JAR", here.join("java")).output();
+        let text = stdout(&output);
+        assert!(text.contains("a model this large") && text.contains("TLC checked the model"), "{output:?}");
+    }
+}
+
+#[test]
+fn a_refinement_with_fairness_is_refuted() {
+    let job = r"VARIABLE done
+Finish == ~done /\ done' = TRUE
+Spec == done = FALSE /\ [][Finish]_done /\ WF_done(Finish)";
+    let worker = r"EXTENDS Naturals
+VARIABLE tries
+Retry == tries' = 1 - tries
+Spec == tries = 0 /\ [][Retry]_tries /\ WF_tries(Retry)
+J == INSTANCE Job WITH done <- FALSE
+Refines == J!Spec";
+    let here =
+        model("spec-refines", &[("Job", job), ("Worker", worker)], "SPECIFICATION Spec PROPERTY Refines");
+    let output = synod(&here, "spec Worker.tla");
+    assert!(output.status.code() == Some(1) && stdout(&output).contains("VIOLATED: Refines"), "{output:?}");
+}
+
+#[test]
+fn a_pluscal_algorithm_in_any_module_gets_a_warning() {
+    let count = r"EXTENDS Naturals
+(* --algorithm Count { variable x = 0; { while (TRUE) { x := (x % 2) + 5 } } } *)
+\* BEGIN TRANSLATION
+VARIABLE x
+Init == x = 0
+Next == x' = (x % 2) + 1
+\* END TRANSLATION";
+    for between in ["EXTENDS Naturals,\n  Count", "EXTENDS Naturals\nVARIABLE x\nINSTANCE Count"] {
+        let modules = [("Count", count), ("Between", between), ("MC", "EXTENDS Between\nSmall == x < 3")];
+        let output =
+            synod(&model("spec-stale", &modules, "INIT Init NEXT Next INVARIANT Small"), "spec MC.tla");
+        assert!(stderr(&output).contains("Count.tla was checked, and not the PlusCal"), "{output:?}");
+    }
+}

@@ -1,0 +1,118 @@
+//! What a check found out about each property, and what it left open.
+use crate::{Engine, Outcome, Refusal, Verdict, Violation, cfg};
+
+/// A verdict, and how it was reached.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Report {
+    pub outcome: Outcome,
+    pub engine: Engine,
+    /// Why the built-in engine left the module to TLC.
+    pub refusal: Option<Refusal>,
+    pub checks_deadlock: bool,
+    /// If a liveness property is violated, the counterexample repeats for ever from the state with this number. The first has 1.
+    pub repeats_from: Option<usize>,
+    /// Warnings about the model, such as TLC's.
+    pub warnings: Vec<String>,
+    /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or `Assert` that failed.
+    pub verdicts: Vec<PropertyVerdict>,
+    /// The actions that no reachable state has a step of. `None`: TLC checked the model, or the search stopped early.
+    pub never_fired: Option<Vec<String>>,
+    /// What the built-in engine left out without harm to the verdict, such as a `SYMMETRY`.
+    pub notes: Vec<String>,
+    /// The first hundred different values that `Print` and `PrintT` were given in the built-in engine.
+    pub printed: Vec<String>,
+    /// All violated properties, if the engine decided each one.
+    pub(crate) all_violated: Option<Vec<String>>,
+}
+
+/// An invariant or a property, and what is known of it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PropertyVerdict {
+    pub property: String,
+    pub status: Status,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Status {
+    Holds,
+    Violated,
+    /// With the reason.
+    NotChecked(String),
+}
+
+/// The names of what a cfg checks, each once, and then deadlock freedom.
+fn properties(cfg: &str) -> Vec<&str> {
+    let mut names = Vec::new();
+    for name in cfg::checked(cfg).map(|(_, name)| name).chain([Violation::DEADLOCK]) {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names
+}
+
+pub(crate) fn not_checked(cfg: &str, reason: &str) -> Vec<PropertyVerdict> {
+    let verdict =
+        |name: &str| PropertyVerdict { property: name.into(), status: Status::NotChecked(reason.into()) };
+    properties(cfg).into_iter().map(verdict).collect()
+}
+
+impl Report {
+    pub(crate) fn new(engine: Engine, outcome: Outcome) -> Report {
+        Report {
+            outcome,
+            engine,
+            refusal: None,
+            checks_deadlock: false,
+            repeats_from: None,
+            warnings: Vec::new(),
+            verdicts: Vec::new(),
+            never_fired: None,
+            notes: Vec::new(),
+            printed: Vec::new(),
+            all_violated: None,
+        }
+    }
+
+    /// Gives each property of the cfg its verdict, and warns of a check that can have found nothing.
+    pub(crate) fn judge(&mut self, cfg: &str) {
+        let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {
+            (Verdict::Holds, _) if self.outcome.distinct == 0 => {
+                (Vec::new(), Some("the model has no state".into()))
+            }
+            (Verdict::Holds, _) => (Vec::new(), None),
+            (_, Some(all)) => (all.clone(), None),
+            (Verdict::Violated(it), None) if it.property.is_none() => (
+                vec![it.to_string()],
+                Some("TLC stopped at a violation, and does not say of which property".into()),
+            ),
+            (Verdict::Violated(it), None) => {
+                (vec![it.to_string()], Some(format!("the search stopped at the violation of {it}")))
+            }
+        };
+        let mut names = properties(cfg);
+        if violated.is_empty() && undecided.is_some() {
+            self.warnings.push("the model has no state, so only its assumptions were checked".into());
+        } else if names.len() == 1 && violated.is_empty() {
+            let what =
+                if self.checks_deadlock { "only deadlocks were looked for" } else { "none was checked" };
+            self.warnings.push(format!("the cfg names no INVARIANT and no PROPERTY, so {what}"));
+        }
+        names.extend(violated.iter().map(String::as_str).filter(|name| !properties(cfg).contains(name)));
+        let status = |name: &str| match &undecided {
+            _ if violated.iter().any(|it| it == name) => Status::Violated,
+            _ if name == Violation::DEADLOCK && !self.checks_deadlock => {
+                Status::NotChecked("CHECK_DEADLOCK is off".into())
+            }
+            Some(reason) => Status::NotChecked(reason.clone()),
+            None => Status::Holds,
+        };
+        self.verdicts = names
+            .iter()
+            .map(|name| PropertyVerdict { property: (*name).into(), status: status(name) })
+            .collect();
+    }
+}

@@ -1,0 +1,342 @@
+//! Explores the states of a translated model breadth first, within a limit of memory.
+//!
+//! The order of the checks is TLC's: a state is held to the invariants when it is first generated, and then the step to it to the
+//! properties of steps. A state outside a `CONSTRAINT` is checked too, but has no successors.
+use std::sync::Arc;
+
+use tla_checker::{
+    ast::{Expr, SafetyProperty, Value},
+    checker::format_value,
+};
+
+use crate::{
+    Engine, Moment, Outcome, Report, Verdict, Violation,
+    translate::{Fault, Place, Translated},
+};
+use compile::Compiler;
+use machine::{Code, Machine, Run, Stop};
+use relation::{Position, Relation};
+use store::{Edge, Row, Store};
+
+mod machine;
+mod values;
+mod compile;
+mod collections;
+mod relation;
+mod store;
+mod liveness;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Limits {
+    pub(crate) memory: usize,
+    /// The number of times that a name may be bound to a value.
+    pub(crate) bindings: u64,
+}
+
+/// Why the search has no verdict.
+pub(crate) enum Unfinished {
+    Fault(Fault),
+    /// The resource that ran out, the number of states by then, and the place of the specification.
+    Limit(&'static str, u64, Place),
+}
+
+impl From<Fault> for Unfinished {
+    fn from(fault: Fault) -> Self {
+        Unfinished::Fault(fault)
+    }
+}
+
+/// Formulas with the names under which the cfg lists them.
+type Checks = Vec<(Option<Arc<str>>, Code<bool>)>;
+
+/// The compiled formulas of a model.
+struct Formulas {
+    init: Relation,
+    next: Relation,
+    constraints: Checks,
+    action_constraints: Checks,
+    invariants: Checks,
+    of_initial_states: Checks,
+    of_steps: Checks,
+}
+
+struct Search {
+    compiler: Compiler,
+    machine: Machine,
+    store: Store,
+    /// The edges from each state to other states. Only liveness needs them.
+    edges: Vec<Vec<Edge>>,
+    has_fired: Vec<bool>,
+    /// The state whose successors are being generated, and the successor that is being checked. They end a counterexample.
+    current: Option<usize>,
+    successor: Option<(Row, Option<u32>)>,
+    /// The invariant or property that is being evaluated.
+    within: Option<Arc<str>>,
+}
+
+pub(crate) fn search(
+    model: &Translated,
+    checks_deadlock: bool,
+    limits: Limits,
+) -> Result<Report, Unfinished> {
+    let variables = &model.spec.vars;
+    let (store, edges, has_fired, current, successor, within) = Default::default();
+    let (compiler, machine) = (Compiler::new(variables), Machine::new(variables.len(), limits));
+    let mut search = Search { compiler, machine, store, edges, has_fired, current, successor, within };
+    let mut at = &model.at;
+    let violated = match search.assume(model, &mut at).transpose() {
+        None => search.explore(model, checks_deadlock).transpose(),
+        other => other,
+    };
+    let mut report = match violated {
+        None => search.finished(model).map_err(|stop| search.unfinished(*stop, model, at))?,
+        Some(Ok(property)) => search.report(Some(property), search.story()),
+        Some(Err(stop)) => match *stop {
+            Stop::Assertion(message) => search.report(Some(format!("the Assert {message}")), search.story()),
+            stop => return Err(search.unfinished(stop, model, at)),
+        },
+    };
+    report.printed = search.machine.printed;
+    Ok(report)
+}
+
+impl Search {
+    /// Returns the name of the first false assumption. After an error, `at` is the place of its assumption.
+    fn assume<'a>(&mut self, model: &'a Translated, at: &mut &'a Place) -> Run<Option<String>> {
+        for (place, assumption) in &model.assumptions {
+            *at = place;
+            let test = self.compiler.test(assumption);
+            self.compiler.prepare(&mut self.machine);
+            if !test(&mut self.machine)? {
+                let module = std::path::Path::new(&*place.file).file_stem().unwrap_or_default();
+                return Ok(Some(format!(
+                    "the ASSUME in line {} of {}",
+                    place.line,
+                    module.to_string_lossy()
+                )));
+            }
+        }
+        *at = &model.at;
+        Ok(None)
+    }
+
+    fn compile(&mut self, model: &Translated) -> Option<Formulas> {
+        let (spec, compiler) = (&model.spec, &mut self.compiler);
+        let init = compiler.relation(spec.init.as_ref()?, Position::Init);
+        let next = compiler.relation(spec.next.as_ref()?, Position::Alternative);
+        let mut check = |name: Option<&Arc<str>>, expr: &Expr| (name.cloned(), compiler.test(expr));
+        let (mut of_initial_states, mut of_steps) = (Vec::new(), Vec::new());
+        for property in &spec.safety_properties {
+            match property {
+                SafetyProperty::Init { name, predicate } => {
+                    of_initial_states.push(check(Some(name), predicate))
+                }
+                SafetyProperty::Action { name, formula } => of_steps.push(check(Some(name), formula)),
+            }
+        }
+        let invariants = spec.invariant_names.iter().zip(&spec.invariants);
+        let invariants = invariants.map(|(name, it)| check(name.as_ref(), it)).collect();
+        let constraints = model.constraints.iter().map(|it| check(None, it)).collect();
+        let action_constraints = model.action_constraints.iter().map(|it| check(None, it)).collect();
+        compiler.prepare(&mut self.machine);
+        self.has_fired = vec![false; compiler.actions.len()];
+        Some(Formulas {
+            init,
+            next,
+            constraints,
+            action_constraints,
+            invariants,
+            of_initial_states,
+            of_steps,
+        })
+    }
+
+    /// Returns the name of the first safety property that is violated.
+    fn explore(&mut self, model: &Translated, checks_deadlock: bool) -> Run<Option<String>> {
+        let Some(formulas) = self.compile(model) else { return Ok(None) };
+        let keeps_edges = !model.spec.liveness_properties.is_empty();
+        loop {
+            let successors =
+                self.generate(if self.current.is_some() { &formulas.next } else { &formulas.init })?;
+            if successors.is_empty() && self.current.is_some() && checks_deadlock {
+                return Ok(Some(Violation::DEADLOCK.into()));
+            }
+            let mut edges = Vec::new();
+            for (row, action) in successors {
+                self.successor = Some((row.clone(), action));
+                match self.admit(&formulas, row, action)? {
+                    Err(property) => return Ok(Some(property.to_string())),
+                    Ok(Some(to)) if keeps_edges && Some(to) != self.current => edges.push((to, action)),
+                    Ok(_) => {}
+                }
+            }
+            if keeps_edges && self.current.is_some() {
+                edges.sort_by_key(|(to, _)| *to);
+                edges.dedup_by_key(|(to, _)| *to);
+                self.take_memory(size_of::<Edge>() * (4 + edges.capacity()))?;
+                self.edges.push(edges);
+            }
+            let next = self.current.map_or(0, |current| current + 1);
+            if next == self.store.states.len() {
+                return Ok(None);
+            }
+            (self.current, self.successor) = (Some(next), None);
+        }
+    }
+
+    /// Returns the successors of the current state, or the initial states if there is none.
+    fn generate(&mut self, relation: &Relation) -> Run<Vec<(Row, Option<u32>)>> {
+        let Search { machine, store, has_fired, compiler, .. } = self;
+        let from = self.current.map(|current| store.states[current].0.clone());
+        machine.forget_next();
+        machine.load(false, store.values(from.as_deref().unwrap_or_default()));
+        let (first, mut all) = (if from.is_some() { machine.variables } else { 0 }, Vec::new());
+        relation.run(machine, &mut |m| {
+            let mut row = Vec::with_capacity(m.variables);
+            for (place, value) in m.slots[first..first + m.variables].iter().enumerate() {
+                row.push(match (value, &from) {
+                    (Some(value), Some(from)) if store.value(from[place]) == value => from[place],
+                    (Some(value), _) => store.number_of_value(value),
+                    (None, _) => return Err(unassigned(&compiler.variables[place], from.is_some())),
+                });
+            }
+            m.actions.iter().for_each(|action| has_fired[*action] = true);
+            all.push((row.into(), m.actions.first().map(|action| *action as u32)));
+            m.fits(store.bytes + all.len() * (100 + 4 * m.variables))
+        })?;
+        Ok(all)
+    }
+
+    /// Checks a generated state and the step to it. Returns its number if it is within the constraints, or a property that it violates.
+    fn admit(
+        &mut self,
+        formulas: &Formulas,
+        row: Row,
+        action: Option<u32>,
+    ) -> Run<Result<Option<usize>, Arc<str>>> {
+        let (mut number, mut violated) = (self.store.find(&row), None);
+        let is_allowed = self.step_breaks(&formulas.action_constraints, &row)?.is_none();
+        if number.is_none() {
+            self.machine.load(false, self.store.values(&row));
+            if self.first_false(&formulas.constraints)?.is_none() && is_allowed {
+                number = Some(self.store.add(row.clone(), self.current.map(|current| (current, action))));
+                self.take_memory(0)?;
+            }
+            violated = self.first_false(&formulas.invariants)?;
+            if violated.is_none() && self.current.is_none() {
+                violated = self.first_false(&formulas.of_initial_states)?;
+            }
+        }
+        if violated.is_none() {
+            violated = self.step_breaks(&formulas.of_steps, &row)?;
+        }
+        Ok(violated.map_or(Ok(number.filter(|_| is_allowed)), Err))
+    }
+
+    fn step_breaks(&mut self, checks: &Checks, to: &[u32]) -> Run<Option<Arc<str>>> {
+        let Some(current) = self.current.filter(|_| !checks.is_empty()) else { return Ok(None) };
+        self.machine.load(false, self.store.values(&self.store.states[current].0));
+        self.machine.load(true, self.store.values(to));
+        self.first_false(checks)
+    }
+
+    fn first_false(&mut self, checks: &Checks) -> Run<Option<Arc<str>>> {
+        for (name, test) in checks {
+            let holds = test(&mut self.machine).inspect_err(|_| self.within.clone_from(name))?;
+            if !holds {
+                return Ok(Some(name.clone().unwrap_or_default()));
+            }
+        }
+        Ok(None)
+    }
+
+    fn take_memory(&mut self, bytes: usize) -> Run<()> {
+        self.store.bytes += bytes;
+        self.machine.fits(self.store.bytes)
+    }
+
+    /// Checks liveness when all states are known and safe.
+    fn finished(&mut self, model: &Translated) -> Run<Report> {
+        let violated = if self.edges.is_empty() { Vec::new() } else { self.liveness(&model.spec)? };
+        let mut report = match violated.first() {
+            None => self.report(None, Vec::new()),
+            Some((property, lasso)) => {
+                let states: Vec<usize> =
+                    lasso.prefix.iter().chain(lasso.cycle.iter().skip(1)).copied().collect();
+                let moment = |(place, state): (usize, &usize)| {
+                    let edges = place.checked_sub(1).map_or(&[][..], |before| &self.edges[states[before]]);
+                    let action = edges.iter().find(|(to, _)| to == state).and_then(|(_, action)| *action);
+                    self.moment(&self.store.states[*state].0, action)
+                };
+                let report =
+                    self.report(Some(property.to_string()), states.iter().enumerate().map(moment).collect());
+                Report { repeats_from: Some(lasso.prefix.len()), ..report }
+            }
+        };
+        report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
+        let actions = self.compiler.actions.iter().zip(&self.has_fired);
+        let never_fired = actions.filter(|((_, is_alternative), has_fired)| *is_alternative && !**has_fired);
+        report.never_fired = Some(never_fired.map(|((name, _), _)| name.to_string()).collect());
+        Ok(report)
+    }
+
+    fn report(&self, property: Option<String>, story: Vec<Moment>) -> Report {
+        let distinct = self.store.states.len();
+        let (depth, verdict) = match property {
+            None => (self.path(distinct.checked_sub(1)).count(), Verdict::Holds),
+            property => (story.len(), Verdict::Violated(Violation { property, story })),
+        };
+        Report::new(Engine::TlaChecker, Outcome { verdict, distinct: distinct as u64, depth: depth as u64 })
+    }
+
+    /// The states from this one back to an initial one.
+    fn path(&self, last: Option<usize>) -> impl Iterator<Item = &(Row, Option<Edge>)> {
+        let state = |number: usize| &self.store.states[number];
+        std::iter::successors(last.map(state), move |(_, from)| from.map(|(parent, _)| state(parent)))
+    }
+
+    fn story(&self) -> Vec<Moment> {
+        let path = self.path(self.current).map(|(row, from)| (row, from.and_then(|(_, action)| action)));
+        let last = self.successor.iter().map(|(row, action)| (row, *action));
+        let mut story: Vec<_> = last.chain(path).map(|(row, action)| self.moment(row, action)).collect();
+        story.reverse();
+        story
+    }
+
+    fn moment(&self, row: &[u32], action: Option<u32>) -> Moment {
+        let variable = |(name, value): (&Arc<str>, &Value)| (name.to_string(), format_value(value));
+        Moment {
+            action: action.map(|number| self.compiler.actions[number as usize].0.to_string()),
+            state: self.compiler.variables.iter().zip(self.store.values(row)).map(variable).collect(),
+        }
+    }
+
+    /// An error is no verdict either, since TLC may have a value for the expression.
+    fn unfinished(&self, stop: Stop, model: &Translated, at: &Place) -> Unfinished {
+        let action = self.machine.actions.first().map(|number| &self.compiler.actions[*number].0);
+        let name = self.within.as_ref().or(action);
+        let at = name.and_then(|name| model.places.get(name)).unwrap_or(at);
+        let within = name.map_or(String::new(), |name| format!("in {name}, "));
+        Unfinished::Fault(match stop {
+            Stop::Limit(limit) => {
+                return Unfinished::Limit(limit, self.store.states.len() as u64, model.at.clone());
+            }
+            Stop::Refused(fault) => fault,
+            Stop::Mistake(why) => at.mistake(format!("{within}{why}")),
+            Stop::Undefined(why) | Stop::Assertion(why) => {
+                at.refuse(format!("a formula that it cannot evaluate: {within}{why}"))
+            }
+            Stop::Enabled => unreachable!("`ENABLED` catches it"),
+        })
+    }
+}
+
+fn unassigned(variable: &str, is_step: bool) -> Box<Stop> {
+    Stop::Mistake(match is_step {
+        true => {
+            format!("a step gives {variable}' no value; write `{variable}' = …` or `UNCHANGED {variable}`")
+        }
+        false => format!("the initial predicate gives {variable} no value; write `{variable} = …`"),
+    })
+    .into()
+}

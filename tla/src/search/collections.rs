@@ -1,0 +1,295 @@
+//! Compiles the operators on sets, functions, records and sequences.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use tla_checker::ast::{Expr, Value};
+
+use super::{
+    compile::Compiler,
+    machine::{Code, Machine, Run, mismatch, undefined},
+    values::{self, Set, apply, sequence, set},
+};
+
+/// About so many bytes go into each element of a set or function that is being built.
+const ELEMENT_BYTES: usize = 128;
+
+fn all<T>(codes: &[Code<T>], machine: &mut Machine) -> Run<Vec<T>> {
+    codes.iter().map(|code| code(machine)).collect()
+}
+
+impl Compiler {
+    pub(super) fn set(&mut self, expr: &Expr) -> Code<Set> {
+        let code = self.value(expr);
+        Box::new(move |m| set(code(m)?))
+    }
+
+    fn unary(&mut self, a: &Expr, of: fn(Value) -> Run<Value>) -> Code {
+        let a = self.value(a);
+        Box::new(move |m| of(a(m)?))
+    }
+
+    fn binary(&mut self, a: &Expr, b: &Expr, of: fn(Value, Value) -> Run<Value>) -> Code {
+        let (a, b) = (self.value(a), self.value(b));
+        Box::new(move |m| of(a(m)?, b(m)?))
+    }
+
+    fn each(&mut self, exprs: &[Expr]) -> Vec<Code> {
+        exprs.iter().map(|it| self.value(it)).collect()
+    }
+
+    /// Compiles the set of a bound name and the expression in its scope.
+    fn over(&mut self, name: &str, set: &Expr, body: &Expr) -> (Code<Set>, usize, Code) {
+        let (set, (slot, body)) = (self.set(set), self.binding(name, |it| it.inexact(|it| it.value(body))));
+        (set, slot, body)
+    }
+
+    /// The translation takes membership in a set with structure apart. What remains of that set has `Any` for its parts, and tests a shape.
+    pub(super) fn membership(&mut self, element: &Expr, whole: &Expr) -> Code<bool> {
+        let shape: Box<dyn Fn(&Value) -> bool> = match (element, whole) {
+            // These two are disjunctions that evaluate all their parts, as TLC may.
+            (Expr::Lit(Value::Bool(true)), Expr::SetEnum(items)) => {
+                let items = self.each(items);
+                return Box::new(move |m| {
+                    items.iter().try_fold(false, |any, item| Ok(any | matches!(item(m)?, Value::Bool(true))))
+                });
+            }
+            (Expr::Lit(sought), Expr::SetMap(name, set, body)) => {
+                let (sought, (set, slot, body)) = (sought.clone(), self.over(name, set, body));
+                return Box::new(move |m| {
+                    set(m)?
+                        .iter()
+                        .try_fold(false, |any, it| Ok(any | (m.with(slot, it.clone(), &body)? == sought)))
+                });
+            }
+            (_, Expr::Domain(function)) if !matches!(**function, Expr::FnDef(..)) => {
+                let (key, function) = (self.value(element), self.value(function));
+                return Box::new(move |m| values::has_key(&key(m)?, &function(m)?));
+            }
+            (_, Expr::FunctionSet(keys, _)) => {
+                let (element, keys) = (self.value(element), self.set(keys));
+                return Box::new(move |m| match element(m)?.function_domain() {
+                    Some(domain) => Ok(domain == *keys(m)?),
+                    None => Ok(false),
+                });
+            }
+            (_, Expr::Any) => Box::new(|_| true),
+            (_, Expr::Powerset(_)) => Box::new(|it| matches!(it, Value::Set(_))),
+            (_, Expr::SeqSet(_)) => Box::new(|it| matches!(it, Value::Tuple(_))),
+            (_, Expr::Cartesian(sets)) => {
+                let length = sets.len();
+                Box::new(move |it| matches!(it, Value::Tuple(items) if items.len() == length))
+            }
+            (_, Expr::RecordSet(fields)) => {
+                let names: BTreeSet<_> = fields.iter().map(|(name, _)| name.clone()).collect();
+                Box::new(move |it| matches!(it, Value::Record(fields) if fields.keys().eq(&names)))
+            }
+            _ => {
+                let (element, whole) = (self.value(element), self.value(whole));
+                return Box::new(move |m| {
+                    let element = element(m)?;
+                    values::contains(&whole(m)?, &element)
+                });
+            }
+        };
+        let element = self.value(element);
+        Box::new(move |m| Ok(shape(&element(m)?)))
+    }
+
+    pub(super) fn collection(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::SetEnum(items) => {
+                let items = self.each(items);
+                Box::new(move |m| {
+                    let mut elements = BTreeSet::new();
+                    for item in &items {
+                        elements.insert(item(m)?);
+                    }
+                    Ok(Value::set(elements))
+                })
+            }
+            Expr::SetRange(low, high) => {
+                let (low, high) = (self.number(low), self.number(high));
+                Box::new(move |m| Ok(Value::set((low(m)?..=high(m)?).map(Value::Int).collect())))
+            }
+            Expr::SetFilter(name, base, test) => {
+                let (base, slot, test) = self.over(name, base, test);
+                Box::new(move |m| {
+                    Ok(Value::set(kept(base(m)?.iter(), slot, &test, m)?.into_iter().collect()))
+                })
+            }
+            Expr::SetMap(name, base, body) => {
+                let (base, slot, body) = self.over(name, base, body);
+                Box::new(move |m| {
+                    base(m)?
+                        .iter()
+                        .map(|it| m.with(slot, it.clone(), &body))
+                        .collect::<Run<_>>()
+                        .map(Value::set)
+                })
+            }
+            Expr::BigUnion(sets) => self.big_union(sets),
+            Expr::Union(a, b) => self.binary(a, b, |a, b| Ok(Value::Set(values::union(set(a)?, set(b)?)))),
+            Expr::Intersect(a, b) => self.binary(a, b, |a, b| Ok(Value::set(&*set(a)? & &*set(b)?))),
+            Expr::SetMinus(a, b) => self.binary(a, b, |a, b| Ok(Value::set(&*set(a)? - &*set(b)?))),
+            Expr::Powerset(base) => self.unary(base, |it| Ok(values::subsets(&set(it)?))),
+            Expr::FunctionSet(a, b) => self.binary(a, b, |a, b| Ok(values::functions(&set(a)?, set(b)?))),
+            Expr::Cartesian(sets) => {
+                let sets: Vec<_> = sets.iter().map(|it| self.set(it)).collect();
+                Box::new(move |m| Ok(values::product(&all(&sets, m)?, &Value::tuple)))
+            }
+            Expr::RecordSet(fields) => {
+                let (names, sets): (Vec<_>, Vec<_>) =
+                    fields.iter().map(|(name, it)| (name.clone(), self.set(it))).unzip();
+                let record = move |row: Vec<Value>| Value::record(names.iter().cloned().zip(row).collect());
+                Box::new(move |m| Ok(values::product(&all(&sets, m)?, &record)))
+            }
+            Expr::Cardinality(a) => self.unary(a, |it| Ok(Value::Int(set(it)?.len() as i64))),
+            Expr::IsFiniteSet(a) => self.unary(a, |it| set(it).map(|_| Value::Bool(true))),
+            // The translation has already filtered the candidates, and made sure that the first one is TLC's.
+            Expr::Choose(_, candidates, _) => self.unary(candidates, |it| {
+                set(it)?.first().cloned().map_or_else(|| undefined("a CHOOSE among none".into()), Ok)
+            }),
+            _ => self.function(expr),
+        }
+    }
+
+    /// Nested comprehensions can outgrow the memory in one formula, so the union is measured while it grows.
+    fn big_union(&mut self, sets: &Expr) -> Code {
+        let part: Arc<str> = "$part".into();
+        let (base, slot, body) = match sets {
+            Expr::SetMap(name, base, body) => self.over(name, base, body),
+            _ => self.over(&part, sets, &Expr::Var(part.clone())),
+        };
+        Box::new(move |m| {
+            let mut union = Set::default();
+            for element in base(m)?.iter() {
+                union = values::union(union, set(m.with(slot, element.clone(), &body)?)?);
+                m.fits(union.len() * ELEMENT_BYTES)?;
+            }
+            Ok(Value::Set(union))
+        })
+    }
+
+    fn function(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::FnDef(name, keys, body) => {
+                let (keys, slot, body) = self.over(name, keys, body);
+                Box::new(move |m| {
+                    let (mut pairs, before) = (BTreeMap::new(), m.pairs);
+                    for key in keys(m)?.iter() {
+                        pairs.insert(key.clone(), m.with(slot, key.clone(), &body)?);
+                        // The functions within this one count, too.
+                        m.pairs += 1;
+                        m.fits((m.pairs - before) * ELEMENT_BYTES)?;
+                    }
+                    Ok(Value::func(pairs))
+                })
+            }
+            Expr::FnApp(function, key) => match &**function {
+                // As in TLC, only the value for this key is computed.
+                Expr::FnDef(name, keys, body) => {
+                    let (key, (keys, slot, body)) = (self.value(key), self.over(name, keys, body));
+                    Box::new(move |m| match (key(m)?, keys(m)?) {
+                        (key, keys) if keys.contains(&key) => m.with(slot, key, &body),
+                        (key, _) => mismatch("in the domain of the function", &key),
+                    })
+                }
+                _ => self.binary(function, key, |function, key| apply(&function, &key).cloned()),
+            },
+            Expr::RecordAccess(record, field) => {
+                let (record, field) = (self.value(record), Value::Str(field.clone()));
+                Box::new(move |m| apply(&record(m)?, &field).cloned())
+            }
+            Expr::Domain(function) => match &**function {
+                Expr::FnDef(_, keys, _) => self.value(keys),
+                _ => self.unary(function, |it| values::domain(&it)),
+            },
+            Expr::Except(function, updates) => {
+                let function = self.value(function);
+                let mut update = |(path, new): &(Vec<Expr>, Expr)| {
+                    (self.each(path), self.binding("@", |it| it.inexact(|it| it.value(new))))
+                };
+                let updates: Vec<_> = updates.iter().map(&mut update).collect();
+                Box::new(move |m| {
+                    let mut whole = function(m)?;
+                    for (path, (slot, new)) in &updates {
+                        let part =
+                            path.iter().try_fold(&mut whole, |part, key| values::part_mut(part, &key(m)?))?;
+                        *part = m.with(*slot, part.clone(), new)?;
+                    }
+                    Ok(whole)
+                })
+            }
+            Expr::RecordLit(fields) => {
+                let fields: Vec<_> = fields.iter().map(|(name, it)| (name.clone(), self.value(it))).collect();
+                Box::new(move |m| {
+                    let mut record = BTreeMap::new();
+                    for (name, value) in &fields {
+                        record.insert(name.clone(), value(m)?);
+                    }
+                    Ok(Value::record(record))
+                })
+            }
+            Expr::SingleFn(key, value) => {
+                self.binary(key, value, |key, value| Ok(Value::func([(key, value)].into())))
+            }
+            Expr::FnMerge(a, b) => self.binary(a, b, values::merge),
+            _ => self.sequence(expr),
+        }
+    }
+
+    fn sequence(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::TupleLit(items) => {
+                let items = self.each(items);
+                Box::new(move |m| all(&items, m).map(Value::tuple))
+            }
+            Expr::Len(a) => self.unary(a, |it| Ok(Value::Int(sequence(it)?.len() as i64))),
+            Expr::Head(a) => self.unary(a, |it| {
+                sequence(it)?.first().cloned().map_or_else(|| undefined("the Head of <<>>".into()), Ok)
+            }),
+            Expr::Tail(a) => self.unary(a, |it| match sequence(it)?.get(1..) {
+                Some(tail) => Ok(Value::tuple(tail.to_vec())),
+                None => undefined("the Tail of <<>>".into()),
+            }),
+            Expr::Append(a, b) => {
+                self.binary(a, b, |a, b| Ok(Value::tuple([&sequence(a)?[..], &[b]].concat())))
+            }
+            Expr::Concat(a, b) => self.binary(a, b, values::concatenate),
+            Expr::SubSeq(items, first, last) => {
+                let (items, first, last) = (self.value(items), self.number(first), self.number(last));
+                Box::new(move |m| values::subsequence(&sequence(items(m)?)?, first(m)?, last(m)?))
+            }
+            Expr::SelectSeq(items, test) => {
+                let Expr::Lambda(names, test) = &**test else {
+                    unreachable!("the translation makes a LAMBDA")
+                };
+                let (items, (slot, test)) = (self.value(items), self.binding(&names[0], |it| it.value(test)));
+                Box::new(move |m| kept(sequence(items(m)?)?.iter(), slot, &test, m).map(Value::tuple))
+            }
+            _ => Box::new(|_| {
+                undefined("a temporal formula or an infinite set in the place of a value".into())
+            }),
+        }
+    }
+}
+
+/// The values for which the test is true.
+fn kept<'a>(
+    values: impl Iterator<Item = &'a Value>,
+    slot: usize,
+    test: &Code,
+    machine: &mut Machine,
+) -> Run<Vec<Value>> {
+    let mut kept = Vec::new();
+    for value in values {
+        match machine.with(slot, value.clone(), test)? {
+            Value::Bool(true) => kept.push(value.clone()),
+            Value::Bool(false) => {}
+            other => return mismatch("a Boolean", &other),
+        }
+    }
+    Ok(kept)
+}

@@ -1,0 +1,117 @@
+//! The memory that compiled formulas run on, and the reasons why they stop.
+use tla_checker::{ast::Value, checker::format_value};
+
+use super::Limits;
+use crate::translate::Fault;
+
+/// Why a formula has no value, or the search ends early.
+pub(crate) enum Stop {
+    /// A guard of the translation failed, and knows its place.
+    Refused(Fault),
+    /// An operator got a value that it is not defined for.
+    Undefined(String),
+    /// The same, where the cause is most likely a slip in the spec.
+    Mistake(String),
+    /// An `Assert` of the spec failed with this message.
+    Assertion(String),
+    /// The resource of this name ran out.
+    Limit(&'static str),
+    /// The action of an `ENABLED` has a step, so no further one is needed.
+    Enabled,
+}
+
+/// The error is boxed to keep the result of each small formula as small as a value.
+pub(super) type Run<T> = Result<T, Box<Stop>>;
+
+/// A compiled expression.
+pub(super) type Code<T = Value> = Box<dyn Fn(&mut Machine) -> Run<T>>;
+
+#[cold]
+pub(super) fn undefined<T>(why: String) -> Run<T> {
+    Err(Stop::Undefined(why).into())
+}
+
+#[cold]
+pub(super) fn mismatch<T>(expected: &str, found: &Value) -> Run<T> {
+    undefined(format!("{} is not {expected}", format_value(found)))
+}
+
+/// A report shows so many different values of `Print` and `PrintT`.
+const MOST_PRINTED: usize = 100;
+
+pub(super) struct Machine {
+    /// The variables, then their next values, then all bound names.
+    pub(super) slots: Vec<Option<Value>>,
+    pub(super) variables: usize,
+    /// The actions that enclose the conjuncts so far, the outermost first.
+    pub(super) actions: Vec<usize>,
+    pub(super) printed: Vec<String>,
+    pub(super) limits: Limits,
+    /// The number of pairs that have been put into functions.
+    pub(super) pairs: usize,
+    /// The number of values that names were bound to. It measures time in a way that is the same in each run.
+    bindings: u64,
+}
+
+impl Machine {
+    pub(super) fn new(variables: usize, limits: Limits) -> Machine {
+        let (slots, actions, printed) = Default::default();
+        Machine { slots, variables, actions, printed, limits, pairs: 0, bindings: 0 }
+    }
+
+    /// Runs `body` with a slot set to this value. The old value comes back, because a recursion binds the same slot again.
+    #[inline]
+    pub(super) fn with<T>(
+        &mut self,
+        slot: usize,
+        value: Value,
+        body: impl FnOnce(&mut Self) -> Run<T>,
+    ) -> Run<T> {
+        self.bindings += 1;
+        if self.bindings > self.limits.bindings {
+            return Err(Stop::Limit("work").into());
+        }
+        let old = self.slots[slot].replace(value);
+        let result = body(self);
+        self.slots[slot] = old;
+        result
+    }
+
+    pub(super) fn fits(&self, bytes: usize) -> Run<()> {
+        if bytes > self.limits.memory { Err(Stop::Limit("memory").into()) } else { Ok(()) }
+    }
+
+    /// Sets the variables, or with `is_next` their next values.
+    pub(super) fn load<'a>(&mut self, is_next: bool, values: impl Iterator<Item = &'a Value>) {
+        let first = if is_next { self.variables } else { 0 };
+        for (slot, value) in self.slots[first..].iter_mut().zip(values) {
+            *slot = Some(value.clone());
+        }
+    }
+
+    pub(super) fn forget_next(&mut self) {
+        self.slots[self.variables..2 * self.variables].fill(None);
+    }
+
+    /// Runs `body` with the two states of the step exchanged.
+    pub(super) fn in_next_state<T>(&mut self, body: impl FnOnce(&mut Self) -> Run<T>) -> Run<T> {
+        let exchange = |machine: &mut Machine| {
+            let (now, next) = machine.slots[..2 * machine.variables].split_at_mut(machine.variables);
+            now.swap_with_slice(next);
+        };
+        exchange(self);
+        let result = body(self);
+        exchange(self);
+        result
+    }
+
+    /// Formulas are evaluated more or less often than by TLC, so each value is noted once.
+    pub(super) fn print(&mut self, value: &Value) {
+        if self.printed.len() < MOST_PRINTED {
+            let text = format_value(value);
+            if !self.printed.contains(&text) {
+                self.printed.push(text);
+            }
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Generates the states that satisfy `Init`, or the steps that satisfy an action.
+//!
+//! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
+//! is a branch.
+use std::{collections::btree_set, sync::Arc};
+
+use tla_checker::ast::{Expr, Value};
+
+use super::{
+    compile::{Compiler, first_true},
+    machine::{Code, Machine, Run, Stop},
+    values::Set,
+};
+
+pub(super) enum Relation {
+    Test(Code<bool>),
+    /// A formula with branches that assigns nothing. The conjuncts after it run once, however many branches are true.
+    Guard(Box<Relation>),
+    Assign(usize, Code),
+    Pick(usize, Code<Set>),
+    And(Vec<Relation>),
+    Or(Vec<Relation>),
+    Exists(usize, Code<Set>, Box<Relation>),
+    Forall(usize, Code<Set>, Box<Relation>),
+    Case(Vec<(Code<bool>, Relation)>),
+    Action(usize, Box<Relation>),
+}
+
+/// What runs for each way to satisfy a formula.
+type Then<'a> = &'a mut dyn FnMut(&mut Machine) -> Run<()>;
+
+/// Where a formula stands.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Position {
+    Init,
+    /// The next-state relation itself, or one of the alternatives of a disjunction in it.
+    Alternative,
+    Conjunct,
+    Enabled,
+}
+
+impl Position {
+    fn becomes(self, other: Position) -> Position {
+        if matches!(self, Position::Init | Position::Enabled) { self } else { other }
+    }
+}
+
+impl Compiler {
+    pub(super) fn relation(&mut self, expr: &Expr, at: Position) -> Relation {
+        let alternative = at.becomes(Position::Alternative);
+        let relation = match expr {
+            Expr::And(one, other) => {
+                let at = at.becomes(Position::Conjunct);
+                let (one, other) = (self.relation(one, at), self.relation(other, at));
+                let mut all = if let Relation::And(all) = one { all } else { vec![one] };
+                all.push(other);
+                return Relation::And(all);
+            }
+            Expr::Or(one, other) => {
+                Relation::Or([one, other].map(|it| self.relation(it, alternative)).into())
+            }
+            Expr::Exists(name, set, body) => {
+                let (set, (slot, body)) = (self.set(set), self.binding(name, |it| it.relation(body, at)));
+                Relation::Exists(slot, set, body.into())
+            }
+            Expr::Forall(name, set, body) => {
+                let set = self.set(set);
+                let (slot, body) = self.binding(name, |it| it.inexact(|it| it.relation(body, at)));
+                Relation::Forall(slot, set, body.into())
+            }
+            Expr::If(condition, then, otherwise) => {
+                let first = (self.test(condition), self.relation(then, at));
+                return Relation::Case(vec![first, (Box::new(|_| Ok(true)), self.relation(otherwise, at))]);
+            }
+            Expr::Case(arms) => {
+                return Relation::Case(
+                    arms.iter().map(|(guard, it)| (self.test(guard), self.relation(it, at))).collect(),
+                );
+            }
+            Expr::LabeledAction(name, body) if at != Position::Enabled => {
+                let body = self.relation(body, at.becomes(Position::Conjunct));
+                let number = self.action(name, at == Position::Alternative && body.assigns());
+                return Relation::Action(number, body.into());
+            }
+            Expr::LabeledAction(_, body) => return self.relation(body, at),
+            Expr::Eq(left, right) | Expr::In(left, right) => {
+                let slot = match &**left {
+                    Expr::Var(name) if at == Position::Init && self.variables.contains(name) => {
+                        self.slot(name)
+                    }
+                    Expr::Prime(name) => self.next_slot(name),
+                    _ => return Relation::Test(self.test(expr)),
+                };
+                return match expr {
+                    Expr::Eq(..) => Relation::Assign(slot, self.value(right)),
+                    _ => Relation::Pick(slot, self.set(right)),
+                };
+            }
+            _ => return Relation::Test(self.test(expr)),
+        };
+        if relation.assigns() { relation } else { Relation::Guard(relation.into()) }
+    }
+
+    fn action(&mut self, name: &Arc<str>, is_alternative: bool) -> usize {
+        let number = self.actions.iter().position(|(other, _)| other == name).unwrap_or(self.actions.len());
+        if number == self.actions.len() {
+            self.actions.push((name.clone(), false));
+        }
+        self.actions[number].1 |= is_alternative;
+        number
+    }
+
+    /// `ENABLED` binds all primed names anew, also within an action that has assigned some.
+    pub(super) fn enabled(&mut self, action: &Expr) -> Code<bool> {
+        let (action, primed) = (self.relation(action, Position::Enabled), self.primed.clone());
+        Box::new(move |m| {
+            let outer: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
+            let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
+            primed.iter().zip(outer).for_each(|(slot, value)| m.slots[*slot] = value);
+            match result {
+                Err(stop) if matches!(*stop, Stop::Enabled) => Ok(true),
+                other => other.map(|()| false),
+            }
+        })
+    }
+}
+
+impl Relation {
+    fn assigns(&self) -> bool {
+        match self {
+            Relation::Test(_) | Relation::Guard(_) => false,
+            Relation::Assign(..) | Relation::Pick(..) => true,
+            Relation::And(parts) | Relation::Or(parts) => parts.iter().any(Relation::assigns),
+            Relation::Exists(.., body) | Relation::Forall(.., body) | Relation::Action(_, body) => {
+                body.assigns()
+            }
+            Relation::Case(arms) => arms.iter().any(|(_, arm)| arm.assigns()),
+        }
+    }
+
+    /// After an error, the machine still has the actions that it was in.
+    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> Run<()> {
+        let mut only_if = |holds: bool, m: &mut Machine| if holds { then(m) } else { Ok(()) };
+        match self {
+            Relation::Test(test) => only_if(test(m)?, m),
+            Relation::Guard(guard) => {
+                let mut holds = false;
+                guard.run(m, &mut |_| {
+                    holds = true;
+                    Ok(())
+                })?;
+                only_if(holds, m)
+            }
+            Relation::Assign(slot, value) => match (value(m)?, &m.slots[*slot]) {
+                (value, Some(assigned)) => only_if(value == *assigned, m),
+                (value, None) => m.with(*slot, value, then),
+            },
+            Relation::Pick(slot, set) => match (set(m)?, &m.slots[*slot]) {
+                (set, Some(assigned)) => only_if(set.contains(assigned), m),
+                (set, None) => set.iter().try_for_each(|it| m.with(*slot, it.clone(), &mut *then)),
+            },
+            Relation::And(parts) => conjunction(parts, m, then),
+            Relation::Or(parts) => parts.iter().try_for_each(|part| part.run(m, then)),
+            Relation::Exists(slot, set, body) => {
+                set(m)?.iter().try_for_each(|it| m.with(*slot, it.clone(), |m| body.run(m, then)))
+            }
+            Relation::Forall(slot, set, body) => for_all(*slot, set(m)?.iter(), body, m, then),
+            Relation::Case(arms) => first_true(arms, m)?.run(m, then),
+            Relation::Action(number, body) => {
+                m.actions.push(*number);
+                body.run(m, then)?;
+                m.actions.pop();
+                Ok(())
+            }
+        }
+    }
+}
+
+fn conjunction(parts: &[Relation], m: &mut Machine, then: Then<'_>) -> Run<()> {
+    match parts {
+        [] => then(m),
+        [first, others @ ..] => first.run(m, &mut |m| conjunction(others, m, then)),
+    }
+}
+
+fn for_all(
+    slot: usize,
+    mut elements: btree_set::Iter<'_, Value>,
+    body: &Relation,
+    m: &mut Machine,
+    then: Then<'_>,
+) -> Run<()> {
+    let Some(first) = elements.next() else { return then(m) };
+    m.with(slot, first.clone(), |m| body.run(m, &mut |m| for_all(slot, elements.clone(), body, m, then)))
+}

@@ -1,0 +1,93 @@
+//! The states that a search has found, and an estimate of their memory.
+//!
+//! A step leaves most variables unchanged, and most values recur. So each value is stored once, and a state is a row of their numbers.
+use std::{
+    collections::{HashMap, HashSet},
+    rc::Rc,
+    sync::Arc,
+};
+
+use tla_checker::ast::Value;
+
+pub(super) type Row = Rc<[u32]>;
+
+/// The number of a state, and that of an action.
+pub(super) type Edge = (usize, Option<u32>);
+
+#[derive(Default)]
+pub(super) struct Store {
+    values: Vec<Value>,
+    value_numbers: HashMap<Value, u32>,
+    /// The addresses of the allocations that `bytes` includes. Values share most of their parts.
+    counted: HashSet<usize>,
+    /// The states in the order in which they were found, each with the edge back to its predecessor.
+    pub(super) states: Vec<(Row, Option<Edge>)>,
+    state_numbers: HashMap<Row, usize>,
+    pub(super) bytes: usize,
+}
+
+/// What the tables take for each value, allocation and state. They double when they grow, and hold both sizes for a moment.
+const VALUE_BYTES: usize = 150;
+const ALLOCATION_BYTES: usize = 90;
+const STATE_BYTES: usize = 190;
+
+impl Store {
+    pub(super) fn value(&self, number: u32) -> &Value {
+        &self.values[number as usize]
+    }
+
+    pub(super) fn values<'a>(&'a self, row: &'a [u32]) -> impl Iterator<Item = &'a Value> {
+        row.iter().map(|number| self.value(*number))
+    }
+
+    pub(super) fn number_of_value(&mut self, value: &Value) -> u32 {
+        let next = self.values.len() as u32;
+        let number = *self.value_numbers.entry(value.clone()).or_insert(next);
+        if number == next {
+            self.bytes += VALUE_BYTES;
+            self.count(value);
+            self.values.push(value.clone());
+        }
+        number
+    }
+
+    pub(super) fn find(&self, row: &[u32]) -> Option<usize> {
+        self.state_numbers.get(row).copied()
+    }
+
+    pub(super) fn add(&mut self, row: Row, from: Option<Edge>) -> usize {
+        let number = self.states.len();
+        self.bytes += STATE_BYTES + size_of_val(&*row);
+        self.state_numbers.insert(row.clone(), number);
+        self.states.push((row, from));
+        number
+    }
+
+    fn count(&mut self, value: &Value) {
+        // A node of a B-tree has room for eleven entries, and about six are used in a large tree.
+        let tree = |entries: usize, entry: usize| {
+            (if entries <= 11 { entries.min(1) } else { entries / 5 }) * (11 * entry + 32)
+        };
+        let (address, bytes) = match value {
+            Value::Bool(_) | Value::Int(_) | Value::IntSet(_) | Value::Model(_) => return,
+            Value::Str(text) => (text.as_ptr().addr(), text.len()),
+            Value::Tuple(items) => (Arc::as_ptr(items).addr(), items.capacity() * size_of::<Value>()),
+            Value::Set(elements) => (Arc::as_ptr(elements).addr(), tree(elements.len(), size_of::<Value>())),
+            Value::Fn(pairs) => (Arc::as_ptr(pairs).addr(), tree(pairs.len(), size_of::<(Value, Value)>())),
+            Value::Record(fields) => {
+                (Arc::as_ptr(fields).addr(), tree(fields.len(), size_of::<(Arc<str>, Value)>()))
+            }
+        };
+        if !self.counted.insert(address) {
+            return;
+        }
+        self.bytes += ALLOCATION_BYTES + bytes;
+        match value {
+            Value::Tuple(items) => items.iter().for_each(|it| self.count(it)),
+            Value::Set(elements) => elements.iter().for_each(|it| self.count(it)),
+            Value::Fn(pairs) => pairs.iter().flat_map(|(key, it)| [key, it]).for_each(|it| self.count(it)),
+            Value::Record(fields) => fields.values().for_each(|it| self.count(it)),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! The operators on values that need more than a line.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem,
+    sync::Arc,
+};
+
+use tla_checker::{ast::Value, checker::format_value};
+
+use super::machine::{Run, Stop, mismatch, undefined};
+use crate::translate::did_you_mean;
+
+pub(super) type Set = Arc<BTreeSet<Value>>;
+
+pub(super) fn set(value: Value) -> Run<Set> {
+    match value {
+        Value::Set(elements) => Ok(elements),
+        other => mismatch("a finite set", &other),
+    }
+}
+
+pub(super) fn sequence(value: Value) -> Run<Arc<Vec<Value>>> {
+    match value {
+        Value::Tuple(items) => Ok(items),
+        other => mismatch("a sequence", &other),
+    }
+}
+
+pub(super) fn contains(set: &Value, element: &Value) -> Run<bool> {
+    match set {
+        Value::Set(elements) => Ok(elements.contains(element)),
+        Value::IntSet(domain) => Ok(domain.contains(element)),
+        other => mismatch("a set", other),
+    }
+}
+
+/// A set that gains nothing stays the same allocation, which makes it cheap to compare.
+pub(super) fn union(mut one: Set, mut other: Set) -> Set {
+    if one.len() < other.len() {
+        mem::swap(&mut one, &mut other);
+    }
+    for element in other.iter() {
+        if !one.contains(element) {
+            Arc::make_mut(&mut one).insert(element.clone());
+        }
+    }
+    one
+}
+
+pub(super) fn domain(function: &Value) -> Run<Value> {
+    function.function_domain().map_or_else(|| mismatch("a function", function), |keys| Ok(Value::set(keys)))
+}
+
+fn get<'a>(function: &'a Value, key: &Value) -> Option<&'a Value> {
+    match (function, key) {
+        (Value::Fn(pairs), _) => pairs.get(key),
+        (Value::Record(fields), Value::Str(name)) => fields.get(name),
+        (Value::Tuple(items), Value::Int(place @ 1..)) => items.get(*place as usize - 1),
+        _ => None,
+    }
+}
+
+pub(super) fn has_key(key: &Value, function: &Value) -> Run<bool> {
+    if function.is_function() { Ok(get(function, key).is_some()) } else { mismatch("a function", function) }
+}
+
+pub(super) fn apply<'a>(function: &'a Value, key: &Value) -> Run<&'a Value> {
+    get(function, key).map_or_else(|| outside(function, key), Ok)
+}
+
+#[cold]
+fn outside<T>(function: &Value, key: &Value) -> Run<T> {
+    let whole = format_value(function);
+    let hint = match (function, key) {
+        (Value::Record(fields), Value::Str(name)) => did_you_mean(name, fields.keys().map(|it| &**it)),
+        _ => String::new(),
+    };
+    match key {
+        Value::Str(name) if !hint.is_empty() => {
+            Err(Stop::Mistake(format!("{whole} has no field `{name}`{hint}")).into())
+        }
+        _ => undefined(format!("{} is not in the domain of {whole}", format_value(key))),
+    }
+}
+
+/// The part of a function that an `EXCEPT` changes. It copies what it shares with other values.
+pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> Run<&'a mut Value> {
+    apply(function, key)?;
+    let found = match (function, key) {
+        (Value::Fn(pairs), _) => Arc::make_mut(pairs).get_mut(key),
+        (Value::Record(fields), Value::Str(name)) => Arc::make_mut(fields).get_mut(name),
+        (Value::Tuple(items), Value::Int(place)) => Arc::make_mut(items).get_mut(*place as usize - 1),
+        _ => None,
+    };
+    Ok(found.expect("`apply` found the key"))
+}
+
+pub(super) fn merge(one: Value, other: Value) -> Run<Value> {
+    let pairs = |it: &Value| it.as_function_map().map_or_else(|| mismatch("a function", it), Ok);
+    let (first, mut all) = (pairs(&one)?, pairs(&other)?);
+    all.extend(first);
+    Ok(Value::func(all))
+}
+
+pub(super) fn concatenate(one: Value, other: Value) -> Run<Value> {
+    Ok(match (one, other) {
+        (Value::Str(one), Value::Str(other)) => Value::Str(format!("{one}{other}").into()),
+        (one, other) => Value::tuple([&sequence(one)?[..], &sequence(other)?[..]].concat()),
+    })
+}
+
+pub(super) fn subsequence(items: &[Value], first: i64, last: i64) -> Run<Value> {
+    match items.get((first - 1) as usize..last as usize) {
+        _ if first > last => Ok(Value::tuple(Vec::new())),
+        Some(part) => Ok(Value::tuple(part.to_vec())),
+        None => undefined(format!("a sequence of {} items has no part {first}..{last}", items.len())),
+    }
+}
+
+/// All ways to take one element of each set, each made into a value by `make`.
+pub(super) fn product(sets: &[Set], make: &dyn Fn(Vec<Value>) -> Value) -> Value {
+    let mut rows = vec![Vec::new(); usize::from(sets.iter().all(|it| !it.is_empty()))];
+    for set in sets {
+        let longer = |row: &Vec<Value>, last: &Value| row.iter().chain([last]).cloned().collect();
+        rows = rows.iter().flat_map(|row| set.iter().map(move |last| longer(row, last))).collect();
+    }
+    Value::set(rows.into_iter().map(make).collect())
+}
+
+pub(super) fn functions(keys: &Set, values: Set) -> Value {
+    let function = |row: Vec<Value>| Value::func(keys.iter().cloned().zip(row).collect::<BTreeMap<_, _>>());
+    product(&vec![values; keys.len()], &function)
+}
+
+pub(super) fn subsets(base: &Set) -> Value {
+    let subset = |bits: usize| {
+        let chosen = base.iter().enumerate().filter(|(place, _)| bits >> place & 1 == 1);
+        Value::set(chosen.map(|(_, element)| element.clone()).collect())
+    };
+    Value::set((0..1 << base.len()).map(subset).collect())
+}
+
+/// Divides and rounds down, as TLA+ does.
+pub(super) fn quotient(one: i64, other: i64) -> Option<i64> {
+    let rounded = one.checked_div(other)?;
+    Some(rounded - i64::from(one % other != 0 && (one < 0) != (other < 0)))
+}

@@ -1,0 +1,101 @@
+//! `ENABLED`, and the fairness conditions that are defined by it.
+//!
+//! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not substitute for them (Specifying
+//! Systems, §17.8). With `done <- FALSE`, `ENABLED (done' = TRUE)` is true. Each such variable gets a primed name of its own here.
+use tla_checker::{ast::Expr, intern::intern};
+
+use super::{
+    Fault,
+    build::{and, call1, call2},
+    lower::{Context, Level, Lowered, Lowering, Role},
+    scope::Substitution,
+    syntax::Node,
+};
+
+/// The innermost `ENABLED` around an expression.
+#[derive(Clone, Copy)]
+pub(super) struct Enabling {
+    /// The instance whose module it is written in. `None`: the root module, or one that this extends.
+    instance: Option<usize>,
+    /// The entries from this one on were made within it.
+    first_entry: usize,
+    /// Whether the expression came in as an argument, or by a `LET` outside. TLC substitutes in such an expression first.
+    is_from_outside: bool,
+}
+
+impl<'a> Lowering<'a> {
+    /// Translates `ENABLED A`, or with a subscript `ENABLED <<A>>_v`.
+    pub(super) fn enabled(
+        &mut self,
+        action: &'a Node,
+        subscript: Option<&'a Node>,
+        cx: Context,
+    ) -> Result<Expr, Fault> {
+        let instance = self.names.instance_at(cx.scope);
+        // Fairness is not evaluated in a trace, but this would be, by an evaluator that knows only the variables of the root module.
+        if !self.purpose.is_model() && subscript.is_none() && !self.names.keeps_variables(instance) {
+            return Err(self.at.refuse("ENABLED in an INSTANCE that substitutes for a variable"));
+        }
+        let enabling = Enabling { instance, first_entry: self.names.entries.len(), is_from_outside: false };
+        let cx = Context { enabling: Some(enabling), ..cx };
+        let mut conjuncts = vec![self.formula(action, cx.with(Role::Next))?];
+        if let Some(subscript) = subscript {
+            conjuncts.push(call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?));
+        }
+        self.level = Level::State;
+        Ok(call1(Expr::EnabledOp, and(conjuncts)))
+    }
+
+    /// Translates `WF_v(A)` or `SF_v(A)`. The two operands of the result are `ENABLED <<A>>_v` and `<<A>>_v`.
+    pub(super) fn fairness(
+        &mut self,
+        is_weak: bool,
+        action: &'a Node,
+        subscript: &'a Node,
+        cx: Context,
+    ) -> Result<Expr, Fault> {
+        let enabled = self.enabled(action, Some(subscript), cx)?;
+        let step = call2(
+            Expr::DiamondAction,
+            self.formula(action, cx.with(Role::Value))?,
+            self.any(subscript, cx)?.0,
+        );
+        Ok(call2(if is_weak { Expr::WeakFairness } else { Expr::StrongFairness }, enabled, step))
+    }
+
+    /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
+    pub(super) fn entering(&self, entry: usize, mut cx: Context) -> Context {
+        if let Some(enabling) = &mut cx.enabling {
+            enabling.is_from_outside |= (self.declared..enabling.first_entry).contains(&entry);
+        }
+        cx
+    }
+
+    /// Translates a variable of an instantiated module.
+    pub(super) fn substituted(&mut self, entry: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
+        let Substitution { name, instance, value } = variable;
+        let Some(enabling) = cx.enabling.filter(|_| cx.is_primed) else { return self.call(value, &[], cx) };
+        // The order of `ENABLED` and a substitution does not matter if that changes nothing.
+        if self.names.is_within(instance, enabling.instance) || self.names.keeps_variables(Some(instance)) {
+            return self.call(value, &[], cx);
+        }
+        if enabling.instance != Some(instance) || enabling.is_from_outside {
+            return Err(self.passed_in());
+        }
+        let (_, kind) = self.call(value, &[], Context { is_primed: false, ..cx })?;
+        self.level = Level::Action;
+        Ok((Expr::Prime(intern(&format!("{name}${entry}"))), kind))
+    }
+
+    /// An `ENABLED` that binds variables of its own module reaches those of the root module only through arguments.
+    pub(super) fn may_prime_root_variable(&self, cx: Context) -> Result<(), Fault> {
+        match cx.enabling {
+            Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => Err(self.passed_in()),
+            _ => Ok(()),
+        }
+    }
+
+    fn passed_in(&self) -> Fault {
+        self.at.refuse("an action that gets into ENABLED, WF or SF as an argument or by a LET, where an INSTANCE substitutes for a variable")
+    }
+}

@@ -1,0 +1,100 @@
+//! Why a module has no translation: it has a mistake, or a construct that the built-in engine is not trusted with.
+use std::{fmt, path::Path, sync::Arc};
+
+use crate::TlaError;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Place {
+    pub(crate) file: Arc<str>,
+    pub(crate) line: usize,
+}
+
+/// A construct that the built-in engine is not trusted with, and where it stands. It may also be a mistake, which TLC will name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    pub file: String,
+    pub line: usize,
+    pub construct: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Fault {
+    pub(crate) at: Place,
+    /// A sentence for a mistake, and otherwise the name of a construct.
+    pub(crate) what: String,
+    pub(crate) is_mistake: bool,
+}
+
+impl Place {
+    /// Whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, and no
+    /// verdict depends on the order of a `CHOOSE` in them. So the cautious refusals do not apply there.
+    pub(super) fn is_confirmed(&self) -> bool {
+        crate::shelf::is_packed_line(Path::new(&*self.file), self.line)
+    }
+
+    pub(crate) fn refuse(&self, construct: impl Into<String>) -> Fault {
+        Fault { at: self.clone(), what: construct.into(), is_mistake: false }
+    }
+
+    /// Reports what TLC rejects too.
+    pub(crate) fn mistake(&self, sentence: impl Into<String>) -> Fault {
+        Fault { at: self.clone(), what: sentence.into(), is_mistake: true }
+    }
+}
+
+impl Fault {
+    /// Expressions have no place, so a guard passes its refusal as the message of an `Assert`, in hexadecimal to need no quoting.
+    pub(super) fn encoded(&self) -> String {
+        let Fault { at, what, .. } = self;
+        format!("{}\n{what}\n{}", at.line, at.file).bytes().map(|byte| format!("{byte:02x}")).collect()
+    }
+
+    pub(crate) fn decoded(digits: &str) -> Option<Fault> {
+        let bytes =
+            (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok());
+        let text = String::from_utf8(bytes.collect::<Option<_>>()?).ok()?;
+        let mut parts = text.splitn(3, '\n');
+        let (line, construct) = (parts.next()?.parse().ok()?, parts.next()?);
+        Some(Place { file: parts.next()?.into(), line }.refuse(construct))
+    }
+
+    pub(crate) fn refusal(&self) -> Refusal {
+        let construct = if self.is_mistake { format!("this: {}", self.what) } else { self.what.clone() };
+        Refusal { file: self.at.file.to_string(), line: self.at.line, construct }
+    }
+
+    /// `no_tlc` says why TLC could not take over, if it was tried.
+    pub(crate) fn error(self, no_tlc: Option<String>) -> TlaError {
+        match self.is_mistake {
+            true => TlaError::BadModule {
+                path: format!("{}:{}", self.at.file, self.at.line).into(),
+                why: self.what,
+            },
+            false => TlaError::Refused { refusal: self.refusal(), no_tlc },
+        }
+    }
+}
+
+impl Refusal {
+    /// Finds the refusal of a guard in an error of the crate `tla-checker`.
+    pub(crate) fn in_error(error: &str) -> Option<Refusal> {
+        Some(Fault::decoded(error.split_once("Assertion failed: \"")?.1.split('"').next()?)?.refusal())
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}: the built-in engine does not take {}", self.file, self.line, self.construct)
+    }
+}
+
+/// Returns the end of a message with the known name that is nearest to a misspelled one, or nothing if none is near.
+pub(crate) fn did_you_mean<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> String {
+    let distance = |other: &str| strsim::osa_distance(&name.to_lowercase(), &other.to_lowercase());
+    let others = known.into_iter().filter(|other| *other != name);
+    let nearest = others
+        .map(|other| (distance(other), other))
+        .min()
+        .filter(|(distance, _)| *distance <= (name.len() / 3).min(2));
+    nearest.map_or(String::new(), |(_, other)| format!("; did you mean `{other}`?"))
+}

@@ -1,0 +1,153 @@
+//! The substitutions of an `INSTANCE`.
+use std::{collections::BTreeMap, iter};
+
+use super::{
+    Fault, Place, did_you_mean,
+    levels::Leveled,
+    lower::Level,
+    scope::{Exports, Meaning, Names, Scope, Substitution},
+    syntax::{Form, Node, Unit, What},
+};
+
+pub(super) struct Instance {
+    /// The instance whose module has this one.
+    outer: Option<usize>,
+    has_parameters: bool,
+    /// Whether each variable stands for the root module's variable of the same name.
+    keeps_variables: bool,
+}
+
+/// The number of an `INSTANCE`, its substitutions, and the scope around it.
+type Instantiation<'a> = (usize, &'a [(String, Node)], Scope);
+
+/// A root module or an `INSTANCE`, with the modules that it extends. These share their declarations.
+#[derive(Default)]
+pub(super) struct Family<'a> {
+    pub(super) instance: Option<Instantiation<'a>>,
+    pub(super) read: BTreeMap<&'a str, Exports<'a>>,
+    declared: Vec<&'a str>,
+    has_variables: bool,
+    /// The levels of the substitutions for constants.
+    constants: Vec<Leveled>,
+}
+
+impl<'a> Names<'a> {
+    pub(super) fn instance(
+        &mut self,
+        at: &Place,
+        module: &'a str,
+        with: &'a [(String, Node)],
+        scope: Scope,
+        outer: Option<usize>,
+    ) -> Result<Exports<'a>, Fault> {
+        let number = self.instances.len();
+        self.instances.push(Instance { outer, has_parameters: false, keeps_variables: true });
+        let mut family = Family { instance: Some((number, with, scope)), ..Family::default() };
+        let mut exports = self.exports(module, &mut family)?;
+        if let Some((name, _)) = with.iter().find(|(name, _)| !family.declared.contains(&&**name)) {
+            let hint = did_you_mean(name, family.declared);
+            return Err(at.mistake(format!("{module} has no constant or variable `{name}`{hint}")));
+        }
+        self.instances[number].has_parameters = !family.declared.is_empty();
+        if family.has_variables {
+            self.limit(at, &family.constants, Level::Constant)?;
+        }
+        exports.retain(|(name, _)| !family.declared.contains(name));
+        Ok(exports)
+    }
+
+    /// Declares a constant or a variable. In an instance, the name stands for its substitution.
+    pub(super) fn declare(
+        &mut self,
+        unit: &'a Unit,
+        name: &'a str,
+        arity: usize,
+        family: &mut Family<'a>,
+    ) -> Result<Exports<'a>, Fault> {
+        family.declared.push(name);
+        let is_variable = matches!(unit.what, What::Variable(_));
+        let Some((instance, with, outer)) = family.instance else {
+            let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
+            let entry = self.entry(meaning, vec![0; arity]);
+            if is_variable {
+                self.variables.push(name);
+                self.entries[entry].leveled = Leveled::of(Level::State);
+            } else {
+                self.constants.push((&unit.at, name));
+            }
+            return Ok(vec![(name, entry)]);
+        };
+        let value = match with.iter().find(|(replaced, _)| replaced == name) {
+            Some((_, node)) => {
+                let leveled = self.check_argument(node, arity, outer)?;
+                let entry = self.entry(Meaning::Argument(node, outer), vec![0; arity]);
+                self.entries[entry].leveled = leveled;
+                entry
+            }
+            None => self.lookup(outer, name).filter(|it| self.entries[*it].arities.len() == arity).ok_or_else(|| {
+                let misspelled = with.iter().map(|(it, node)| (it, node, did_you_mean(it, [name]))).find(|(.., hint)| !hint.is_empty());
+                match misspelled {
+                    Some((it, node, hint)) => node.at.mistake(format!("this INSTANCE substitutes for `{it}`, and not for `{name}`{hint}")),
+                    None => unit.at.mistake(format!("an INSTANCE of this module has nothing for {name}; write `WITH {name} <- …` there")),
+                }
+            })?,
+        };
+        self.note_level(unit, value, family)?;
+        if !is_variable {
+            return Ok(vec![(name, value)]);
+        }
+        self.instances[instance].keeps_variables &= self.is_variable(value, name);
+        let entry = self.entry(Meaning::Substituted(Substitution { name, instance, value }), Vec::new());
+        self.entries[entry].leveled = self.entries[value].leveled.clone();
+        Ok(vec![(name, entry)])
+    }
+
+    /// A variable may stand for a state function. A constant must stay one if its module turns out to have variables.
+    fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), Fault> {
+        let leveled = self.entries[entry].leveled.clone();
+        if matches!(unit.what, What::Variable(_)) {
+            family.has_variables = true;
+            self.limit(&unit.at, &[leveled], Level::State)?;
+        } else {
+            family.constants.push(Leveled::of(leveled.level));
+        }
+        Ok(())
+    }
+
+    /// Whether this entry is nothing but the root module's variable of this name.
+    fn is_variable(&self, entry: usize, name: &str) -> bool {
+        match &self.entries[entry].meaning {
+            Meaning::Variable(other) => *other == name,
+            Meaning::Substituted(it) => self.instances[it.instance].keeps_variables && it.name == name,
+            Meaning::Argument(Node { at, form: Form::Call(path, _) }, scope) => {
+                self.resolve(at, *scope, path).is_ok_and(|entry| self.is_variable(entry, name))
+            }
+            _ => false,
+        }
+    }
+
+    /// The instance whose module this scope is in. Each module has an entry of its own for `TRUE`.
+    pub(super) fn instance_at(&self, scope: Scope) -> Option<usize> {
+        self.entries[self.lookup(scope, "TRUE")?].instance
+    }
+
+    pub(super) fn keeps_variables(&self, instance: Option<usize>) -> bool {
+        instance.is_none_or(|it| self.instances[it].keeps_variables)
+    }
+
+    /// Whether an instance is declared in the module of `outer`, or in one that this instantiates.
+    pub(super) fn is_within(&self, instance: usize, outer: Option<usize>) -> bool {
+        iter::successors(Some(instance), |it| self.instances[*it].outer)
+            .any(|it| self.instances[it].outer == outer)
+    }
+
+    /// A definition of a module without constants and variables means the same, however the module is imported.
+    pub(super) fn is_same_definition(&self, one: usize, other: usize) -> bool {
+        let plain = |entry: usize| match (&self.entries[entry].meaning, self.entries[entry].instance) {
+            (_, Some(instance)) if self.instances[instance].has_parameters => None,
+            (Meaning::Defined { definition, .. }, _) => Some(std::ptr::from_ref(*definition)),
+            _ => None,
+        };
+        plain(one).is_some() && plain(one) == plain(other)
+    }
+}

@@ -1,0 +1,135 @@
+//! What the parser does at a token that it cannot take: it tells a typo from TLA+ that it does not know, and skips the latter.
+//!
+//! A definition that is skipped stays defined, and any use of it is refused. Theorems and proofs say nothing to a model checker.
+use super::{
+    Fault, Place, did_you_mean,
+    syntax::{Definition, Form, Node, Parser, Unit, What},
+    tokens::{self, END, Sort, Token},
+    unknown::no_keyword,
+};
+
+const OF_PROOFS: &str = "BY PROOF OBVIOUS OMITTED USE HIDE PROVE NEW";
+
+/// These signs are TLA+, in places where the parser does not take them.
+const UNSUPPORTED: &str = r"\EE \AA \cdot -+-> :: _ MODULE INSTANCE ASSUME AXIOM";
+
+const STARTS_A_UNIT: &str =
+    "CONSTANT VARIABLE ASSUME AXIOM THEOREM INSTANCE LOCAL RECURSIVE USE HIDE ---- ====";
+
+fn is_one_of(signs: &str, token: &Token) -> bool {
+    token.sort == Sort::Sign && signs.split(' ').any(|sign| sign == token.text)
+}
+
+impl Parser<'_> {
+    /// The fault of the next token. `expected` names what would fit in its place.
+    pub(super) fn unexpected(&self, expected: &str) -> Fault {
+        let (at, token @ Token { text, column, sort, .. }) = (self.place(), self.ahead(0));
+        let before = &self.tokens[self.next.saturating_sub(3)..self.next];
+        let follows = |sign| before.last().is_some_and(|it| is_one_of(sign, it));
+        let is_not_equal = text == "!" && self.is_ahead(1, "=") || text == "=" && follows("!");
+        let is_operator = *sort == Sort::Sign && !is_one_of(", ) ( ] } >>", token);
+        if *sort == Sort::Unsupported {
+            return at.refuse(text);
+        } else if is_one_of(OF_PROOFS, token) {
+            return at.refuse("a proof");
+        } else if is_not_equal {
+            return at.mistake("`!=` is no operator of TLA+; did you mean `#`?");
+        } else if text == "!" && follows(")") {
+            return at.refuse("an INSTANCE with parameters");
+        } else if follows("!") || text == "!" {
+            return at.refuse("`!` that selects a part of a definition");
+        } else if follows(".") && *sort == Sort::Number {
+            return at.refuse("a number with a decimal point");
+        } else if is_one_of(UNSUPPORTED, token) && expected.is_empty() || is_one_of("_ :: MODULE", token) {
+            return at.refuse(format!("`{text}` in column {column}"));
+        } else if is_operator && follows("( , <- WITH") && is_one_of(", ) <-", self.ahead(1))
+            || follows("<-") && is_operator
+        {
+            return at.refuse(format!("`{text}` in the place of a name"));
+        }
+        let is_like_a_keyword = |it: &&Token| {
+            it.sort == Sort::Name
+                && it.line + 1 >= token.line
+                && it.text.chars().filter(char::is_ascii_uppercase).count() > 1
+        };
+        let misspelled = before.iter().chain([token]).filter(is_like_a_keyword).find_map(|it| {
+            no_keyword(&Place { line: it.line, ..at.clone() }, &it.text, tokens::RESERVED.split(' '))
+        });
+        misspelled.unwrap_or_else(|| {
+            let found = if text == END { "the end".into() } else { format!("`{text}` in column {column}") };
+            let why = match expected {
+                _ if self.peek().is_none() && text != END => {
+                    r", which is not to the right of its /\ or \/".into()
+                }
+                _ if text.len() > 2 && text.starts_with('\\') => {
+                    did_you_mean(text, super::expressions::signs())
+                }
+                "" => String::new(),
+                _ => format!(", where {expected} must stand"),
+            };
+            at.mistake(format!("syntax error at {found}{why}"))
+        })
+    }
+
+    /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not know.
+    pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), Fault> {
+        let (start, count) = (self.next, units.len());
+        // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
+        let read = self.unit(units).and_then(|()| match self.ahead(0) {
+            next if next.sort == Sort::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
+            _ => Err(self.unexpected("")),
+        });
+        let Err(fault) = read else { return Ok(()) };
+        (self.next, self.bullet, self.depth) = (start, 0, 0);
+        units.truncate(count);
+        let (at, is_local, is_proof) =
+            (self.place(), self.take("LOCAL"), is_one_of("THEOREM USE HIDE", self.ahead(0)));
+        let end = self.end_of_unit(is_proof).filter(|_| !fault.is_mistake).ok_or_else(|| fault.clone())?;
+        self.next += usize::from(is_proof);
+        match self.head() {
+            Ok((name, parameters, _)) => {
+                let body = Node { at: fault.at.clone(), form: Form::Unreadable(fault) };
+                let what =
+                    What::Definition(Definition { name, parameters, body, is_recursive_function: false });
+                units.push(Unit { at, is_local, what });
+            }
+            Err(_) if is_proof => {}
+            Err(_) => return Err(fault),
+        }
+        self.next = end;
+        Ok(())
+    }
+
+    /// The first token after the current unit. `None`: that is not certain, and to skip too much could drop an assumption.
+    fn end_of_unit(&mut self, is_proof: bool) -> Option<usize> {
+        let (start, column) = (self.next, self.ahead(0).column);
+        let (mut lets, mut definitions, mut sequents) = (0, 0, 0);
+        for place in start + 1..self.tokens.len() {
+            let token = &self.tokens[place];
+            self.next = place;
+            let begins_a_line =
+                self.tokens[place - 1].line < token.line && (!is_proof || token.column <= column);
+            let continues = is_one_of("== THEOREM", &self.tokens[place - 1]);
+            let is_next = token.text == END
+                || begins_a_line
+                    && lets == 0
+                    && !continues
+                    && (is_one_of(STARTS_A_UNIT, token) || self.head().is_ok());
+            (self.next, self.bullet, self.depth) = (start, 0, 0);
+            match &*token.text {
+                _ if is_next && token.sort != Sort::Text => {
+                    return (sequents == 0 && (is_proof || definitions == 1)).then_some(place);
+                }
+                _ if token.sort != Sort::Sign => {}
+                "LET" => lets += 1,
+                "IN" => lets -= 1,
+                "==" if lets == 0 => definitions += 1,
+                "ASSUME" => sequents += 1,
+                "PROVE" => sequents -= 1,
+                "VARIABLE" | "CONSTANT" if sequents == 0 => return None,
+                _ => {}
+            }
+        }
+        None
+    }
+}

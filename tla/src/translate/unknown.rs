@@ -1,0 +1,62 @@
+//! The messages for a name or a module that is not there, with what may have been meant.
+use std::{fs, path::Path};
+
+use super::{
+    Fault, Place, did_you_mean,
+    scope::{Names, STANDARD, Scope},
+    syntax::What,
+};
+use crate::{cfg::SECTIONS, module::folder_of};
+
+/// Operators of programming languages, and what TLA+ has for them.
+const FOREIGN: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
+
+impl Names<'_> {
+    pub(super) fn unknown(&self, at: &Place, scope: Scope, name: &str) -> Fault {
+        let has_it =
+            |list: &&str| list.split(' ').any(|it| it.split_once('/').is_some_and(|(it, _)| it == name));
+        let standard = STANDARD.iter().find(|(_, lists)| lists.iter().any(has_it));
+        let mut units = self.modules.values().flat_map(|module| &module.units);
+        let later = units.find(|unit| {
+            unit.at.file == at.file
+                && unit.at.line >= at.line
+                && matches!(&unit.what, What::Definition(it) if it.name == name)
+        });
+        let hint = if let Some(unit) = later {
+            format!(" yet; its definition in line {} must come first, or be declared RECURSIVE", unit.at.line)
+        } else if let Some((module, _)) = standard {
+            format!("; add {module} to EXTENDS")
+        } else if let Some((_, usual)) = FOREIGN.iter().find(|(foreign, _)| *foreign == name) {
+            format!("; did you mean `{usual}`?")
+        } else {
+            // In a cfg, a misspelled keyword is read as one more name of the section before it.
+            let keywords = SECTIONS.iter().copied().filter(|_| !at.file.ends_with(".tla"));
+            did_you_mean(name, self.visible(scope).map(|(name, _)| name).chain(keywords))
+        };
+        at.mistake(format!("`{name}` is not defined{hint}"))
+    }
+}
+
+/// The mistake of a word that is nearly a keyword.
+pub(super) fn no_keyword<'a>(
+    at: &Place,
+    word: &str,
+    keywords: impl Iterator<Item = &'a str>,
+) -> Option<Fault> {
+    let hint = did_you_mean(word, keywords);
+    (!hint.is_empty()).then(|| at.mistake(format!("`{word}` is no keyword{hint}")))
+}
+
+/// TLC may find a module in a jar, so only a name that is nearly a known one is taken for a typo.
+pub(super) fn module(at: &Place, name: &str, beside: &Path) -> Fault {
+    let files = fs::read_dir(folder_of(beside)).into_iter().flatten().flatten();
+    let own: Vec<_> =
+        files.filter_map(|it| Some(it.file_name().to_str()?.strip_suffix(".tla")?.to_owned())).collect();
+    let standard = STANDARD.iter().map(|(module, _)| *module).chain(["Bags"]);
+    match did_you_mean(name, own.iter().map(String::as_str).chain(standard)) {
+        hint if hint.is_empty() || name.ends_with("Ext") => {
+            at.refuse(format!("the module {name}, which is not in this folder"))
+        }
+        hint => at.mistake(format!("there is no module {name}{hint}")),
+    }
+}

@@ -1,0 +1,94 @@
+//! Has the crate `tla-checker` read and check a model by itself.
+//!
+//! Its reader departs from TLC without a word. So this is only for the specs of this crate and for edits of them, whose results are known.
+use std::sync::Arc;
+
+use tla_checker::{
+    ast::{Spec, State},
+    checker::{self, CheckResult, CheckStats, CheckerConfig, format_eval_error, format_value},
+    load::prepare_from_path,
+};
+
+use crate::{Engine, Model, Moment, Outcome, Shelf, TlaError, Verdict, Violation};
+
+const MOST_STATES: usize = 5_000_000;
+const DEEPEST: usize = 1_000_000;
+
+pub(crate) fn run(shelf: &Shelf, model: &Model) -> Result<Outcome, TlaError> {
+    let (engine, cfg, module) = (Engine::TlaChecker, || model.cfg.clone(), shelf.module(model));
+    let bad = |why: String| TlaError::BadSpec { engine, cfg: cfg(), why };
+    let prepared =
+        prepare_from_path(&module.tla, Some(&module.cfg), &[]).map_err(|error| bad(error.to_string()))?;
+    if let Some(warning) = prepared.warnings.first() {
+        return Err(bad(format!("it warns: {}", warning.value)));
+    }
+    let config = CheckerConfig {
+        allow_deadlock: !shelf.checks_deadlock(model),
+        // Otherwise `Nat` would end at 100.
+        symbolic_integers: true,
+        max_states: MOST_STATES,
+        max_depth: DEEPEST,
+        ..prepared.checker_config
+    };
+    let limit = |limit, stats: CheckStats| {
+        Err(TlaError::LimitReached { engine, cfg: cfg(), limit, distinct: stats.states_explored as u64 })
+    };
+    let spec = &prepared.spec;
+    Ok(match checker::check(spec, &prepared.domains, &config) {
+        CheckResult::Ok(stats) => Outcome {
+            verdict: Verdict::Holds,
+            distinct: stats.states_explored as u64,
+            depth: stats.max_depth_reached as u64,
+        },
+        CheckResult::InvariantViolation(story, stats) => {
+            let property = spec.invariant_names.get(story.violated_invariant).cloned().flatten();
+            violated(spec, property, &story.trace, &story.actions, &stats)
+        }
+        CheckResult::PropertyViolation(story, stats) => {
+            violated(spec, Some(story.property), &story.trace, &story.actions, &stats)
+        }
+        CheckResult::LivenessViolation(story, stats) => {
+            violated(spec, Some(story.property.into()), &[story.prefix, story.cycle].concat(), &[], &stats)
+        }
+        CheckResult::Deadlock(trace, actions, stats) => {
+            violated(spec, Some(Violation::DEADLOCK.into()), &trace, &actions, &stats)
+        }
+        CheckResult::MaxStatesExceeded(stats) => return limit("states", stats),
+        CheckResult::MaxDepthExceeded(stats) => return limit("depth", stats),
+        CheckResult::MaxTimeExceeded(stats) => return limit("time", stats),
+        CheckResult::InitError(why)
+        | CheckResult::NextError(why, ..)
+        | CheckResult::InvariantError(why, ..) => {
+            return Err(bad(format_eval_error(&why)));
+        }
+        CheckResult::LivenessError(why, _) => return Err(bad(format_eval_error(&why.error))),
+        CheckResult::NoInitialStates => return Err(bad("no state satisfies Init".into())),
+        other @ (CheckResult::PrepareError(_) | CheckResult::RefinementViolation(..)) => {
+            return Err(bad(format!("{other:?}")));
+        }
+    })
+}
+
+fn violated(
+    spec: &Spec,
+    property: Option<Arc<str>>,
+    trace: &[State],
+    actions: &[Option<Arc<str>>],
+    stats: &CheckStats,
+) -> Outcome {
+    let moment = |(position, state): (usize, &State)| Moment {
+        action: actions.get(position).cloned().flatten().map(|name| name.to_string()),
+        state: spec
+            .vars
+            .iter()
+            .zip(&state.values)
+            .map(|(name, value)| (name.to_string(), format_value(value)))
+            .collect(),
+    };
+    let story = trace.iter().enumerate().map(moment).collect::<Vec<_>>();
+    Outcome {
+        depth: story.len() as u64,
+        distinct: stats.states_explored as u64,
+        verdict: Verdict::Violated(Violation { property: property.map(|name| name.to_string()), story }),
+    }
+}

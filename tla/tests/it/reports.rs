@@ -1,0 +1,117 @@
+//! A report says what was checked, and what was not.
+use synod_tla::{Engine, Module, Options, Report, Shelf, Status, TlaError, Verdict};
+
+use crate::modules::{check, in_words, scratch, with_line};
+
+fn report(line: &str, cfg: &str) -> Report {
+    check(&with_line(line), cfg).expect(line)
+}
+
+fn verdicts(report: &Report) -> Vec<String> {
+    let word = |status: &Status| match status {
+        Status::NotChecked(reason) => reason.clone(),
+        other => format!("{other:?}"),
+    };
+    report.verdicts.iter().map(|it| format!("{}: {}", it.property, word(&it.status))).collect()
+}
+
+const PROPERTIES: &str =
+    "Small == x < 2  Zero == x = 0  Ends == <>(x = 2)  Rises == <>(x = 1)  Stays == [](x < 2)";
+
+#[test]
+fn each_property_has_a_verdict() {
+    let of = |cfg: &str| verdicts(&report(PROPERTIES, &format!("INIT Init NEXT Next {cfg}")));
+    assert_eq!(
+        of("INVARIANT Small (* Zero *) PROPERTY Stays"),
+        ["Small: Holds", "Stays: Holds", "deadlock freedom: Holds"]
+    );
+    let stopped = "Small: the search stopped at the violation of Zero";
+    assert_eq!(
+        of("INVARIANTS Small Zero CHECK_DEADLOCK FALSE"),
+        [stopped, "Zero: Violated", "deadlock freedom: CHECK_DEADLOCK is off"]
+    );
+    // Liveness is checked after all states are known, and each property by itself.
+    assert_eq!(
+        of("PROPERTIES Ends Stays Rises"),
+        ["Ends: Violated", "Stays: Holds", "Rises: Violated", "deadlock freedom: Holds"]
+    );
+}
+
+#[test]
+fn a_check_without_a_property_or_a_state_has_a_warning() {
+    assert!(report(PROPERTIES, "INIT Init NEXT Next INVARIANT Small").warnings.is_empty());
+    assert!(report("", "INIT Init NEXT Next").warnings[0].contains("no INVARIANT and no PROPERTY"));
+    for cfg in ["INIT Never NEXT Next", "INIT Init NEXT Next CONSTRAINT Never"] {
+        let report = report(r"Never == Init /\ x = 1  Inv == TRUE", &format!("{cfg} INVARIANT Inv"));
+        assert!(report.warnings[0].contains("no state"), "{cfg}");
+        assert_eq!(verdicts(&report)[0], "Inv: the model has no state");
+    }
+}
+
+#[test]
+fn actions_that_never_fire_are_listed() {
+    let actions = r"Keep == x' = x  Dead(k) == x = k /\ Keep  Split == x' = 7 /\ UNCHANGED x  Odd == x = 1";
+    for (step, never) in [
+        (r"Next \/ Keep", vec![]),
+        (r"Next \/ Split \/ \E k \in {2, 3} : Dead(k)", vec!["Split", "Dead"]),
+        (r"Next \/ \E k \in {1, 2} : Dead(k)", vec![]),
+        (r"x < 2 /\ (Next \/ Dead(2))", vec!["Dead"]),
+    ] {
+        let report = report(&format!("{actions}  Step == {step}"), "INIT Init NEXT Step");
+        assert_eq!(report.never_fired.expect("the search ended"), never, "{step}");
+    }
+    assert_eq!(report(actions, "INIT Init NEXT Next INVARIANT Odd").never_fired, None);
+}
+
+#[test]
+fn a_failed_assert_has_its_trace_and_prints_are_kept() {
+    let report = report(
+        r#"Step == PrintT(<<"at", x>>) /\ Assert(x = 0, "x is " \o ToString(x)) /\ Next"#,
+        "INIT Init NEXT Step",
+    );
+    assert_eq!(in_words(&report), r#"the Assert "x is 1""#);
+    let Verdict::Violated(violation) = &report.outcome.verdict else { panic!("{report:?}") };
+    assert_eq!(violation.story.iter().map(|it| &*it.state[0].1).collect::<Vec<_>>(), ["0", "1"]);
+    assert_eq!(verdicts(&report)[1], r#"the Assert "x is 1": Violated"#);
+    assert_eq!(report.printed, [r#"<<"at", 0>>"#, r#"<<"at", 1>>"#]);
+}
+
+#[test]
+fn symmetry_and_view_are_ignored_with_a_note() {
+    for section in ["SYMMETRY", "VIEW", "ALIAS"] {
+        let report = report("Same == 0", &format!("INIT Init NEXT Next {section} Same"));
+        assert_eq!(in_words(&report), "2 states");
+        assert!(report.notes[0].starts_with(&format!("{section} is ignored")), "{:?}", report.notes);
+    }
+}
+
+#[test]
+fn each_way_to_fill_the_memory_ends_at_the_limit() {
+    for (line, cfg) in [
+        ("Step == x' = x + 1", ""),
+        (r"Step == \E a, b \in 1..100000 : x' = 0", ""),
+        (r"Step == x' \in {a * 9999 + b : a, b \in 1..9999}", ""),
+        (r"Step == x' = Len([a \in 1..9999 |-> [b \in 1..9999 |-> a]])", ""),
+        // These states fit, but not with the graph for liveness.
+        ("Step == x' = (x + 1) % 2000  Live == <>(x = 1)", "PROPERTY Live"),
+    ] {
+        let shelf = scratch();
+        let tla = shelf.write("M.tla", &with_line(line)).expect("it can be written");
+        let cfg = shelf.write("M.cfg", &format!("INIT Init NEXT Step {cfg}")).expect("it can be written");
+        let checked = Module { tla, cfg }
+            .check_with(&Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 20));
+        assert!(
+            matches!(checked, Err(TlaError::LimitReached { limit: "memory", .. })),
+            "{line}: {checked:?}"
+        );
+    }
+}
+
+/// A model that the translation refuses is left to a reader that is ten times as slow, and that has no memory limit.
+#[test]
+fn the_large_model_of_the_set_is_translated() {
+    let shelf = Shelf::unpack().expect("a temporary folder");
+    let model = shelf.model("crdt/MCDeltaSet.large").expect("it is on the list");
+    let checked = shelf.check(model, &Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 18));
+    assert!(matches!(checked, Err(TlaError::LimitReached { limit: "memory", .. })), "{checked:?}");
+}

@@ -1,0 +1,101 @@
+//! A typo is reported as a typo, with its place and a suggestion. TLA+ that the built-in engine does not know is no typo.
+use synod_tla::TlaError;
+
+use crate::modules::{check, in_words, is_refused, with_line};
+
+const CFG: &str = "INIT Init NEXT Next INVARIANT Inv";
+
+fn is_a_typo(line: &str, cfg: &str, said: &str) {
+    let checked = check(&with_line(line), cfg);
+    let Err(error @ TlaError::BadModule { .. }) = &checked else { panic!("{line}: {checked:?}") };
+    assert!(error.to_string().contains(said), "{line}: {error}");
+    assert!(!error.to_string().contains("engine"), "{line}: {error}");
+}
+
+#[test]
+fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
+    for (line, said) in [
+        ("Inv == Inti", "`Inti` is not defined; did you mean `Init`?"),
+        ("Inv == true", "`true` is not defined; did you mean `TRUE`?"),
+        ("Inv == TRUE  Unused == y", "`y` is not defined"),
+        (
+            "Inv == Later  Later == TRUE",
+            "`Later` is not defined yet; its definition in line 6 must come first",
+        ),
+        ("Inv == Cardinality({}) = 0", "`Cardinality` is not defined; add FiniteSets to EXTENDS"),
+        ("Inv == Len(<<>>, 1) = 0", "`Len` takes 1 argument, and has 2 here"),
+        ("Inv == x != 2", "`!=` is no operator of TLA+; did you mean `#`?"),
+        ("Inv == (x = 0) || (x = 1)", r"`||` is not defined; did you mean `\/`?"),
+        (r"Inv == x \inn Nat", r"syntax error at `\inn` in column 10; did you mean `\in`?"),
+        ("Inv = TRUE", "syntax error at `=` in column 5, where `==` must stand"),
+        ("Inv == (x = 0  Other == 1", "syntax error at `Other` in column 16, where `)` must stand"),
+        ("Inv == IF x = 0 THNE TRUE ELSE TRUE", "`THNE` is no keyword; did you mean `THEN`?"),
+        ("Step == UNCHANGD x  Inv == TRUE", "`UNCHANGD` is no keyword; did you mean `UNCHANGED`?"),
+        ("VARIABLS y, z", "`VARIABLS` is no keyword; did you mean `VARIABLE`?"),
+        ("INSTANCE FiniteSet", "there is no module FiniteSet; did you mean `FiniteSets`?"),
+        (r"Inv == TRUE /\ TRUE \/ TRUE", r"`/\` and `\/` need parentheses"),
+        ("Inv == 2 * -3 < 0", "`*` and `-` need parentheses"),
+        (r"Inv == \A x \in {1} : TRUE", "`x` has a meaning already"),
+        ("Inv == TRUE ?", "the character `?` is no part of TLA+"),
+        ("Inv == \"open", "this string has no closing quotation mark"),
+        (
+            "Inv == [value |-> x].vaule = 0",
+            "in Inv, [value |-> 0] has no field `vaule`; did you mean `value`?",
+        ),
+        ("CONSTANT N  Inv == TRUE", "the constant N has no value; write `CONSTANT N = …` into the cfg"),
+    ] {
+        is_a_typo(line, CFG, &format!("M.tla:6: {said}"));
+    }
+    let forgets = r"VARIABLE y  First == Init /\ y = 0  Step == x' = x";
+    is_a_typo(forgets, "INIT First NEXT Step", "M.tla:6: in Step, a step gives y' no value");
+}
+
+#[test]
+fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
+    for (line, said) in [
+        ("INVARIANT TypeOk", "`TypeOk` is not defined; did you mean `TypeOK`?"),
+        ("INVARIENT TypeOK", "`INVARIENT` is no keyword; did you mean `INVARIANT`?"),
+        ("INVARIANT TypeOK PROPERTIE TypeOK", "`PROPERTIE` is not defined; did you mean `PROPERTIES`?"),
+        ("CONSTANT Other = 1 INVARIENT TypeOK", "`INVARIENT` is no keyword"),
+        ("SYMMETRY TypeOk", "`TypeOk` is not defined"),
+        ("INVARIANT Next", "this formula has variables, primes or temporal operators"),
+    ] {
+        is_a_typo("TypeOK == TRUE", &format!("INIT Init NEXT Next\n{line}"), &format!("M.cfg:2: {said}"));
+    }
+    is_a_typo(
+        "CONSTANT Limit",
+        "INIT Init NEXT Next\nCONSTANT Limt = 1",
+        "M.cfg:2: there is no constant `Limt`; did you mean `Limit`?",
+    );
+}
+
+#[test]
+fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
+    for (body, construct) in [
+        (r"x = 0 \cdot Next", r"`\cdot`"),
+        (r"\EE y : [](y = x)", r"`\EE`"),
+        ("x < 1.5", "decimal point"),
+        (r"x < \b101", "another base"),
+        ("x = 0 ∨ x = 1", "beyond ASCII"),
+        ("Next!1", "selects a part"),
+        ("LET I == INSTANCE Naturals\n  Inner == 1 IN TRUE", "a LET with"),
+    ] {
+        let line = format!("Inv == {body}\nAfter == x = 0");
+        is_refused(&line, CFG, ("M.tla", 6), construct);
+        let report = check(&with_line(&line), "INIT Init NEXT Next INVARIANT After").expect(body);
+        assert_eq!(in_words(&report), "After");
+        assert!(report.notes[0].ends_with("they were not read: Inv"), "{:?}", report.notes);
+    }
+}
+
+#[test]
+fn no_assumption_is_skipped() {
+    let cfg = "INIT Init NEXT Next";
+    for skipped in [r"U == Next \cdot Next", "THEOREM Init => x = 0 BY DEF Init", "USE DEF Init"] {
+        let report = check(&with_line(&format!("{skipped}\nASSUME FALSE")), cfg).expect(skipped);
+        assert_eq!(in_words(&report), "the ASSUME in line 7 of M");
+        let hidden = check(&with_line(&format!("{skipped}  ASSUME FALSE")), cfg);
+        assert!(matches!(hidden, Err(TlaError::Refused { .. })), "{skipped}: {hidden:?}");
+    }
+    is_refused("ASSUME Named == 1 < 0.5", cfg, ("M.tla", 6), "decimal point");
+}
