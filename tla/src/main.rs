@@ -19,16 +19,28 @@ use known::Known;
 
 mod check;
 mod known;
+mod generated;
 
 const DIFFERS: u8 = 1;
 const USAGE: u8 = 2;
 const MISSING: u8 = 10;
+
+/// A run without options also compares the engines on so many generated specs.
+const GENERATED: u64 = 20;
 
 fn main() -> ExitCode {
     ExitCode::from(run().unwrap_or_else(|error| complain("", &error)))
 }
 
 fn run() -> Result<u8, TlaError> {
+    let arguments: Vec<_> = env::args().skip(1).collect();
+    let compare = |seeds| generated::compare(seeds).map(|is_same| if is_same { 0 } else { DIFFERS });
+    if let [option, seeds] = &arguments[..]
+        && option == "--generated"
+        && let Ok(seeds @ 1..) = seeds.parse()
+    {
+        return compare(seeds);
+    }
     let shelf = Shelf::open(Path::new("tla"))?;
     let edits = Edit::all(&shelf)?;
     let mut all: Vec<_> = shelf.algorithms().into_iter().map(Check::Reach).collect();
@@ -36,7 +48,10 @@ fn run() -> Result<u8, TlaError> {
     for edit in &edits {
         all.push(Check::Edit(shelf.model(&edit.model)?, edit));
     }
-    match Request::read(&all, env::args().skip(1)) {
+    match Request::read(&all, arguments.iter().cloned()) {
+        Ok(request) if arguments.is_empty() => {
+            Ok(check_all(&shelf, &all, &request)?.max(compare(GENERATED)?))
+        }
         Ok(request) => check_all(&shelf, &all, &request),
         Err(why) => {
             eprintln!("error: {why}");
@@ -68,6 +83,9 @@ impl<'a> Request<'a> {
         while let Some(argument) = arguments.next() {
             match &*argument {
                 "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
+                "--generated" => {
+                    return Err("--generated takes a number of specs, and no other option".into());
+                }
                 "--anew" => anew = true,
                 "--record" => record = true,
                 "--reach" => reach = true,

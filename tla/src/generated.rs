@@ -1,0 +1,175 @@
+//! Generates small specs with `INSTANCE`, fairness and `ENABLED` from a seed, and compares the verdicts of the two engines on them.
+use std::fs;
+
+use synod_tla::{Engine, Module, TlaError, Verdict};
+
+/// TLC's verdict for each seed from 0 on: `h` holds, `v` violated, `-` none. `scripts/tlc --generated N` prints such a line.
+const RECORDED: &str = "vhhhhhhhvvhvhvvhhhhhvhvhvvvhhvvvhvhvhhvvhh-hvvvhvvhhvvhhvhhh\
+    vhhhh-h-hhh-hvvvv--hhhv-vvhhhvhvvvh-vhvhvvvvvvhhvvhhvhvv-vhh";
+
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, bound: usize) -> usize {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        ((self.0 ^ self.0 >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 40) as usize % bound
+    }
+
+    fn pick<'a>(&mut self, choices: &[&'a str]) -> &'a str {
+        choices[self.below(choices.len())]
+    }
+
+    /// An action of two variables that are 0, 1 or 2. `#a` and `#b` stand for them in the patterns.
+    fn action(&mut self, variables: [&str; 2]) -> String {
+        let guard = self.pick(&["TRUE", "TRUE", "#a = 0", "#a < 2", "#a # #b", "#b = 0", "#b > 0"]);
+        let first = self.pick(&["#a' = (#a + 1) % 3", "#a' = 1", "#a' = 0", r"#a' \in {0, 2}", "#a' = #b"]);
+        let second =
+            self.pick(&["UNCHANGED #b", "UNCHANGED #b", "#b' = #a", "#b' = (#b + 1) % 2", "#b' = #a'"]);
+        let first_variable = self.below(2);
+        named(
+            &format!(r"{guard} /\ {first} /\ {second}"),
+            [variables[first_variable], variables[1 - first_variable]],
+        )
+    }
+
+    fn substitution(&mut self, inner: [&str; 2], outer: [&str; 2]) -> String {
+        let choices = ["#a", "#a", "#b", "0", "1", "#a % 2", "(#a + #b) % 3", "IF #b = 0 THEN 0 ELSE #a"];
+        let (first, second) =
+            if self.below(5) == 0 { ("#a", "#b") } else { (self.pick(&choices), self.pick(&choices)) };
+        format!(
+            "WITH {} <- {}, {} <- {}",
+            inner[0],
+            named(first, outer),
+            inner[1],
+            named(second, [outer[1], outer[0]])
+        )
+    }
+}
+
+fn named(pattern: &str, [a, b]: [&str; 2]) -> String {
+    pattern.replace("#a", a).replace("#b", b)
+}
+
+fn module(name: &str, [a, b]: [&str; 2], body: &str) -> String {
+    format!("---- MODULE {name} ----\nEXTENDS Naturals\nVARIABLES {a}, {b}\n{body}\n====\n")
+}
+
+/// The files of a model: `Root.tla` instantiates `Inner.tla`, directly or through `Middle.tla`.
+fn files(seed: u64) -> [(&'static str, String); 4] {
+    let dice = &mut Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    // The same names in two modules must not be taken for the same variables.
+    let (root, middle, inner) = (["x", "y"], ["m", "n"], [["a", "b"], ["x", "y"], ["y", "x"]][dice.below(3)]);
+    let (fair, subscript) = (dice.pick(&["WF_", "SF_"]), dice.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]));
+    let formula = dice.pick(&[
+        "FAIR(One)",
+        "FAIR(One)",
+        r"FAIR(One) /\ FAIR(Two)",
+        r"FAIR(One \/ Two)",
+        r"\A k \in 0..1 : FAIR(#a # k /\ Two)",
+        "Fair(One)",
+        "LET Both == One \\/ Two IN FAIR(Both)",
+        r"[][One \/ Two \/ #a' # 1]_#a /\ FAIR(One)",
+        "[]<>(ENABLED One)",
+        "[](ENABLED One)",
+        "<>[](~ENABLED <<Two>>_#b)",
+        r"[](ENABLED (One /\ #a' > #a) \/ #b = 0)",
+    ]);
+    let (one, two) = (dice.action(inner), dice.action(inner));
+    let body = format!("One == {one}\nTwo == {two}\nFair(A) == FAIR(A)\nFormula == {formula}");
+    let inner_text =
+        module("Inner", inner, &named(&body.replace("FAIR", &format!("{fair}{subscript}")), inner));
+    let with = dice.substitution(inner, middle);
+    let middle_text = module("Middle", middle, &format!("J == INSTANCE Inner {with}\nFormula == J!Formula"));
+    let with = dice.substitution(inner, root);
+    let (instance, used) = match dice.below(12) {
+        0..4 => (format!("I == INSTANCE Inner {with}"), "I!Formula"),
+        4..7 => (format!("INSTANCE Inner {with}"), "Formula"),
+        7..10 => (
+            format!("I == INSTANCE Middle {}", dice.substitution(middle, root)),
+            dice.pick(&["I!Formula", "I!J!Formula"]),
+        ),
+        10 => (format!("I(p) == INSTANCE Inner {with}"), "I(0)!Formula"),
+        _ => (format!("I == INSTANCE Inner WITH {} <- y, {} <- x", inner[0], inner[1]), "WF_vars(I!One)"),
+    };
+    let own = dice.pick(&[
+        "TRUE",
+        "WF_vars(Next)",
+        r"WF_vars(Left) /\ WF_vars(Right)",
+        r"SF_vars(Left) /\ SF_vars(Right)",
+    ]);
+    // Fairness from an instance may also be assumed.
+    let (assumed, property) = match formula.starts_with("FAIR") && dice.below(4) == 0 {
+        true => (used, dice.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
+        false => (own, used),
+    };
+    let (left, right) = (dice.action(root), dice.action(root));
+    let body = format!(
+        "vars == <<x, y>>\nLeft == {left}\nRight == {right}\nNext == Left \\/ Right\n{instance}\n\
+         Spec == x = 0 /\\ y = 0 /\\ [][Next]_vars /\\ {assumed}\nProperty == {property}"
+    );
+    let cfg = "SPECIFICATION Spec PROPERTY Property CHECK_DEADLOCK FALSE".into();
+    [
+        ("Inner.tla", inner_text),
+        ("Middle.tla", middle_text),
+        ("Root.tla", module("Root", root, &body)),
+        ("Root.cfg", cfg),
+    ]
+}
+
+/// The verdict as a letter of [`RECORDED`], and the number of states if it holds.
+fn verdict(seed: u64, engine: Engine) -> Result<(char, u64), TlaError> {
+    let unwritten = |source| TlaError::Files { path: std::env::temp_dir(), source };
+    let folder = tempfile::tempdir().map_err(unwritten)?;
+    for (name, text) in files(seed) {
+        fs::write(folder.path().join(name), text).map_err(unwritten)?;
+    }
+    match Module::find(&folder.path().join("Root.tla"), None)?.check(Some(engine)) {
+        Ok(report) if report.outcome.verdict == Verdict::Holds => Ok(('h', report.outcome.distinct)),
+        Ok(_) => Ok(('v', 0)),
+        Err(TlaError::Refused { .. } | TlaError::BadModule { .. }) => Ok(('-', 0)),
+        Err(error) => Err(error),
+    }
+}
+
+/// Returns whether the built-in engine has TLC's verdict or none for each seed below `seeds`, and TLC the recorded one.
+pub(crate) fn compare(seeds: u64) -> Result<bool, TlaError> {
+    let (mut verdicts, mut compared, mut wrong) = (String::new(), 0, 0);
+    for seed in 0..seeds {
+        let (built_in, tlc) = (verdict(seed, Engine::TlaChecker)?, verdict(seed, Engine::Tlc)?);
+        let recorded = RECORDED.chars().nth(seed as usize).unwrap_or(tlc.0);
+        verdicts.push(tlc.0);
+        compared += u64::from(built_in.0 != '-');
+        if built_in.0 != '-' && built_in != tlc || recorded != tlc.0 {
+            wrong += 1;
+            println!(
+                "seed {seed}: NOT AS EXPECTED: built-in engine {built_in:?}, TLC {tlc:?}, recorded {recorded}"
+            );
+            files(seed).iter().for_each(|(_, text)| println!("{text}"));
+        }
+    }
+    println!(
+        "generated specs: {seeds}, {compared} with a verdict of the built-in engine, {wrong} wrong; TLC: {verdicts}"
+    );
+    Ok(wrong == 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_built_in_engine_has_the_recorded_verdict_of_tlc_or_none() {
+        let mut found = String::new();
+        for (seed, recorded) in (0..).zip(RECORDED.chars()) {
+            let (verdict, _) = verdict(seed, Engine::TlaChecker).expect("a temporary folder");
+            assert!(
+                [recorded, '-'].contains(&verdict),
+                "seed {seed}: {verdict}, and TLC {recorded}: {:#?}",
+                files(seed)
+            );
+            found.push(verdict);
+        }
+        let count = |letter| found.matches(letter).count();
+        assert_eq!((count('h'), count('v'), count('-')), (53, 42, 25), "a refusal is no way to pass");
+    }
+}
