@@ -23,6 +23,8 @@ const ASSUMPTION_FALSE: u32 = 2104;
 const ASSERTION_FAILED: u32 = 2132;
 /// The message after this one says what the exception was.
 const EXCEPTION: u32 = 1000;
+/// An assumption, an invariant or a property of steps has no value. The message after this one says why.
+const EVALUATION_FAILED: [u32; 3] = [2105, 2111, 2113];
 /// This message lists the expressions around one that failed, with their places.
 const NESTED_EXPRESSIONS: u32 = 2103;
 /// Messages that announce the counterexample. They are no verdict themselves.
@@ -86,6 +88,7 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
                 )));
             }
             EXCEPTION | NESTED_EXPRESSIONS if has_failed_assertion => {}
+            code if has_failed_assertion && EVALUATION_FAILED.contains(&code) => {}
             STUTTERING => repeats_from = Some(story.len()),
             BACK_TO_STATE => {
                 repeats_from =
@@ -267,6 +270,9 @@ mod tests {
         let property = Some("the Assert \"too big\"".into());
         let failed = thrown(ASSERTION_FAILED, "The second argument was:\n\"too big\"");
         assert_eq!(failed, Ok(Verdict::Violated(Violation { property, story: Vec::new() })));
+        let cause = message(ASSERTION_FAILED, 0, "The second argument was:\n\"too big\"");
+        let in_invariant = message(2111, ERROR, &format!("Evaluating invariant Inv failed.\n{cause}"));
+        assert_eq!(read(&in_invariant, &unknown).map(|report| report.outcome.verdict), failed);
         let error = thrown(2178, "Overflow when computing").unwrap_err();
         assert!(error.contains("Overflow when computing") && error.contains("Line 5"), "{error}");
     }
