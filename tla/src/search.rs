@@ -161,6 +161,13 @@ impl Search {
             if successors.is_empty() && self.current.is_some() && checks_deadlock {
                 return Ok(Some(Violation::DEADLOCK.into()));
             }
+            // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
+            let has_properties =
+                keeps_edges || !model.spec.invariants.is_empty() || !model.spec.safety_properties.is_empty();
+            if successors.is_empty() && self.current.is_none() && has_properties {
+                let why = "no state satisfies the initial predicate, so no property can be checked";
+                return Err(Stop::Mistake(why.into()).into());
+            }
             let mut edges = Vec::new();
             for (row, action) in successors {
                 self.successor = Some((row.clone(), action));

@@ -95,7 +95,7 @@ impl Shelf {
         Ok(copy)
     }
 
-    /// Has the built-in engine read the models with its own reader, as it reads the specs of this crate. That reader departs from TLC
+    /// Has the crate `tla-checker` read and check the models by itself. Its reader departs from TLC
     /// without a word, so this is only for edits whose result is known beforehand.
     #[must_use]
     pub fn unvetted(mut self) -> Shelf {

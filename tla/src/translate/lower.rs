@@ -1,6 +1,6 @@
 //! Turns names and calls into expressions of the engine.
 //!
-//! The engine scopes names dynamically and evaluates arguments eagerly. So each call is replaced by the body of its definition, each
+//! Both evaluators scope names dynamically and evaluate arguments eagerly. So each call is replaced by the body of its definition, each
 //! bound name gets a unique number, and primes are pushed down to the variables. Only recursive definitions remain calls.
 use std::{
     collections::{BTreeMap, BTreeSet},

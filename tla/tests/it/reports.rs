@@ -41,11 +41,14 @@ fn each_property_has_a_verdict() {
 fn a_check_without_a_property_or_a_state_has_a_warning() {
     assert!(report(PROPERTIES, "INIT Init NEXT Next INVARIANT Small").warnings.is_empty());
     assert!(report("", "INIT Init NEXT Next").warnings[0].contains("no INVARIANT and no PROPERTY"));
-    for cfg in ["INIT Never NEXT Next", "INIT Init NEXT Next CONSTRAINT Never"] {
-        let report = report(r"Never == Init /\ x = 1  Inv == TRUE", &format!("{cfg} INVARIANT Inv"));
-        assert!(report.warnings[0].contains("no state"), "{cfg}");
-        assert_eq!(verdicts(&report)[0], "Inv: the model has no state");
-    }
+    let never = r"Never == Init /\ x = 1  Inv == TRUE";
+    assert!(report(never, "INIT Never NEXT Next").warnings[0].contains("no state"));
+    let outside = report(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv");
+    assert!(outside.warnings[0].contains("no state"));
+    assert_eq!(verdicts(&outside)[0], "Inv: the model has no state");
+    let error =
+        check(&with_line(never), "INIT Never NEXT Next INVARIANT Inv").expect_err("nothing is checked");
+    assert!(error.to_string().contains("M.tla:6: no state satisfies"), "{error}");
 }
 
 #[test]
