@@ -36,9 +36,7 @@ impl<'a> Pipe<'a> {
                 "timed nets are not supported, and this is a timed-arc net of TAPAAL; export it as PNML";
             return Err(error(place, message.into()));
         }
-        if let Some(tagged) =
-            net.descendants().find(|it| tag(*it) == "tagged" && text_of(*it) == Some("true"))
-        {
+        if let Some(tagged) = net.descendants().find(|it| tag(*it) == "tagged" && is(text_of(*it), "true")) {
             return Err(error(tagged, "tagged tokens are not supported; remove the tags".into()));
         }
         Ok(Pipe { net, class: None })
@@ -59,7 +57,7 @@ impl<'a> Pipe<'a> {
             return Err(error(label, message));
         }
         let is_off =
-            |it: Node<'_, '_>| it.attribute("id") == Some(class) && it.attribute("enabled") == Some("false");
+            |it: Node<'_, '_>| it.attribute("id") == Some(class) && is(it.attribute("enabled"), "false");
         if self.net.children().take_while(|node| tag(*node) != "place").any(is_off) {
             return Err(error(
                 label,
@@ -79,8 +77,8 @@ impl<'a> Pipe<'a> {
             return Err(error(label, message));
         }
         match (label("timed"), label("priority")) {
-            (Some((_, "true")), _) => Ok(0),
-            (Some((label, other)), _) if other != "false" => {
+            (Some((_, timed)), _) if is(Some(timed), "true") => Ok(0),
+            (Some((label, other)), _) if !is(Some(other), "false") => {
                 Err(error(label, format!("<timed> needs `true` or `false`, not `{other}`")))
             }
             (_, None) => Ok(1),
@@ -104,4 +102,9 @@ impl<'a> Pipe<'a> {
                 .and_then(|it| it.attribute("expression"))
                 .is_some_and(is_number)
     }
+}
+
+/// PIPE reads `true` and `false` in any case.
+fn is(text: Option<&str>, word: &str) -> bool {
+    text.is_some_and(|text| text.eq_ignore_ascii_case(word))
 }

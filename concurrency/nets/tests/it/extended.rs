@@ -173,7 +173,7 @@ fn pipes_labels_are_read_or_refused_with_their_line() {
         (rated("#(p)"), "the rate `#(p)`"),
         ("<transition id='t' priority='2'/>".into(), "the attribute `priority`"),
         ("<transition id='t'><timed><value>1</value></timed></transition>".into(), "`true` or `false`"),
-        ("<place id='p'><tagged><value>true</value></tagged></place>".into(), "tagged"),
+        ("<place id='p'><tagged><value>TRUE</value></tagged></place>".into(), "tagged"),
         ("<place id='p' invariant='&lt; inf'/>".into(), "TAPAAL"),
     ];
     for (content, words) in refused {
