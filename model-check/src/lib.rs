@@ -82,7 +82,7 @@ mod scope;
 pub use scope::{Cursors, Opening, Scope};
 
 mod watch;
-pub use watch::{Moment, Seen, Watch};
+pub use watch::{Moment, Search, Seen, Watch};
 
 mod cluster;
 pub use cluster::{ASSERTION, Cluster, DOES_NOT_REPEAT, READS_THE_CLOCK};

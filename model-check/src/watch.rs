@@ -1,7 +1,7 @@
 //! What is checked: invariants with a memory, and events that should be reachable.
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
-use crate::{Budget, Call, server::Server};
+use crate::{Budget, Call, CameAbout, server::Server};
 
 /// An algorithm's invariants, with what they remember: a part of the state, so keep it small and canonical.
 ///
@@ -32,9 +32,8 @@ pub trait Watch<N: Node>: Value + Default {
         Ok(())
     }
 
-    /// Says why a search with this budget has not checked one of the invariants in all of its states. `has_settled` is whether the
-    /// search came to a state for which it called [`settled`](Watch::settled).
-    fn not_checked(_property: &str, _budget: Budget, _has_settled: bool) -> Option<&'static str> {
+    /// Says why a complete search has not checked one of the invariants on all paths, or has found nothing to check.
+    fn not_checked(_property: &str, _search: &Search<'_>) -> Option<&'static str> {
         None
     }
 
@@ -48,6 +47,29 @@ pub trait Watch<N: Node>: Value + Default {
     /// What does not hold then.
     fn quiet(&self, _nodes: &mut dyn Iterator<Item = &N>, _calls: &[Call<'_, N>]) -> Result<(), Violation> {
         Ok(())
+    }
+}
+
+/// The facts about a complete search from which [`Watch::not_checked`] decides.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Search<'a> {
+    /// The faults and inputs that the search allowed.
+    pub budget: Budget,
+    /// Whether the search came to a state for which it called [`Watch::settled`].
+    pub has_settled: bool,
+    sometimes: &'a [CameAbout],
+}
+
+impl<'a> Search<'a> {
+    #[doc(hidden)]
+    pub fn new(budget: Budget, has_settled: bool, sometimes: &'a [CameAbout]) -> Self {
+        Search { budget, has_settled, sometimes }
+    }
+
+    /// Says whether some path reached this coverage goal.
+    pub fn reached(&self, goal: &str) -> bool {
+        self.sometimes.iter().any(|about| about.name == goal && about.did)
     }
 }
 

@@ -57,7 +57,8 @@ pub struct Scenario {
     pub name: String,
     /// Classes of faults that are on beside the rules, as by [`Config::with_faults`].
     pub faults: Vec<Fault>,
-    /// Knobs that the scenario sets, in this order ([`Config::set_knob`]).
+    /// Knobs that the scenario sets, in this order ([`Config::set_knob`]). The simulator ignores those that begin with `node.`:
+    /// the lab applies them to the settings of the nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub knobs: Vec<Override>,
     pub rules: Vec<Rule>,
@@ -119,6 +120,9 @@ pub enum Who {
     All,
     Node(NodeId),
 }
+
+/// The beginning of the names of settings that belong to the algorithm.
+const OF_NODES: &str = "node.";
 
 impl Scenario {
     pub fn new(name: impl Into<String>) -> Scenario {
@@ -185,7 +189,7 @@ impl Scenario {
     /// of this configuration.
     pub(crate) fn check(&self, config: &Config) -> Result<(), ConfigError> {
         let nodes = config.places();
-        for (name, value) in &self.knobs {
+        for (name, value) in self.knobs.iter().filter(|(name, _)| !name.starts_with(OF_NODES)) {
             Config::new(0).set_knob(name, value)?;
         }
         self.check_moments(config.safety)?;

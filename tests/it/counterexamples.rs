@@ -83,7 +83,11 @@ fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
     let test = file(report, ".rs");
     assert!(test.contains("#[test]\nfn doomed_two_terms_seed_"), "{test}");
     assert!(test.contains("synod::holds::<synod_tests::wrong::Doomed>("), "{test}");
-    assert!(test.contains(story) && test.contains("Election fires"), "{test}");
+    assert!(
+        test.contains(&report.counterexample().text(&Subject::of::<Doomed>()))
+            && test.contains("Election fires"),
+        "{test}"
+    );
 }
 
 #[test]
@@ -146,7 +150,7 @@ fn stays_as_it_is<A: Simulated>(report: &Report) {
     let synod_lab::counterexample::Course::Timed(config) = &found.course else { panic!("it needs timing") };
     let again = investigate(&subject, config, &found.node).expect("it is violated");
     assert_eq!(again.before, Some(found.len()));
-    assert_eq!(again.counterexample.text(&subject), file(report, ".replay.jsonl"));
+    assert_eq!(again.counterexample.recording(&subject), file(report, ".replay.jsonl"));
 }
 
 /// What no list of actions holds is told by what was odd in the run.

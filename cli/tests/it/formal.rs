@@ -197,3 +197,11 @@ fn pi_says_when_open_channels_are_why_there_is_no_deadlock() {
     assert_eq!(report(&here, "pi l.pi Ordered").1["restricted"]["deadlock"], Value::Null);
     assert_eq!(report(&here, "pi l.pi Closed").1["restricted"]["open_channels"], json!([]));
 }
+
+#[test]
+fn a_mistyped_agent_is_not_taken_for_a_channel() {
+    let here = folder("pi-typo");
+    std::fs::write(here.join("l.pi"), "agent Sys = a.Sys\n").expect("it is written");
+    let output = synod(&here, "pi l.pi sys");
+    assert!(output.status.code() == Some(2) && crate::stderr(&output).contains("did you mean Sys?"));
+}

@@ -65,7 +65,12 @@ fn columns_that_were_ignored_are_named() {
     for (file, text, ignored) in [("a.csv", table, "region"), ("a.json", rows, "host")] {
         fs::write(here.join(file), text).expect("a file");
         let output = synod(&here, &format!("lin {file}"));
-        assert_eq!(stderr(&output), format!("note: {file}: these columns were ignored: {ignored}\n"));
+        assert_eq!(
+            stderr(&output),
+            format!(
+                "note: {file}: these columns were ignored: {ignored}; if one names the object of an operation, say --key\n"
+            )
+        );
     }
 }
 

@@ -119,7 +119,14 @@ fn labels_and_serial_numbers_keep_the_verdict() {
     check(&here, &formats("ticket", &lost(20))[0], "", 1, "");
     let mut retried: Vec<Row<'_>> = lost(20).into_iter().map(|(op, cell, _)| (op, cell, "1")).collect();
     retried.push(("read", "19", "1"));
-    check(&here, &formats("ticket", &retried)[0], "", 0, "");
+    check(&here, &formats("ticket", &retried)[0], "", 2, "`ticket`");
+    check(
+        &here,
+        "client,op,path,value,start,end\n1,put,a,1,0,1\n",
+        "--key pth",
+        2,
+        "--key pth: the file has no such column",
+    );
     check(
         &here,
         &formats("load", &[("write", "0.5", "1"), ("write", "2", "2"), ("read", "0.5", "2")])[0],

@@ -24,20 +24,20 @@ fn flags_that_make_no_sense_are_refused() {
     for (line, said) in [
         ("run raft --nodes 0", "--nodes"),
         ("run raft --nodes five", "--nodes"),
-        ("run 2pc --nodes 0", "0 is not in 1..=99"),
-        ("run 3pc --nodes 0", "0 is not in 1..=99"),
-        ("run paxos-commit --nodes 0", "0 is not in 1..=99"),
-        ("run paxos-commit --nodes 4294967296", "4294967296 is not in 1..=99"),
+        ("run 2pc --nodes 0", "0 is not in 1..=1000"),
+        ("run 3pc --nodes 0", "0 is not in 1..=1000"),
+        ("run paxos-commit --nodes 0", "0 is not in 1..=1000"),
+        ("run paxos-commit --nodes 4294967296", "4294967296 is not in 1..=1000"),
         ("sweep 2pc --nodes 0 --seeds 1", "--nodes"),
         ("check 2pc --nodes 0", "0 is not in 1..=9"),
         ("check 3pc --nodes 0", "0 is not in 1..=9"),
         ("check paxos-commit --nodes 0", "0 is not in 1..=9"),
         // It has no scopes, so it is not offered.
         ("check chain-raft", "invalid value 'chain-raft' for '<ALGORITHM>'"),
-        ("run paxos --nodes 0", "0 is not in 1..=99"),
-        ("run multipaxos --nodes 0", "0 is not in 1..=99"),
-        ("run chain --nodes 0", "0 is not in 1..=99"),
-        ("run craq --nodes 100", "100 is not in 1..=99"),
+        ("run paxos --nodes 0", "0 is not in 1..=1000"),
+        ("run multipaxos --nodes 0", "0 is not in 1..=1000"),
+        ("run chain --nodes 0", "0 is not in 1..=1000"),
+        ("run craq --nodes 1001", "1001 is not in 1..=1000"),
         ("run chain-raft --nodes 1", "nodes=1: chain-raft needs 2 nodes at least"),
         ("run chain-raft --set nodes=1", "nodes=1: chain-raft needs 2 nodes at least"),
         ("run multipaxos --set nodes=0", "nodes=0: multipaxos needs 1 nodes at least"),
@@ -82,7 +82,7 @@ fn flags_that_make_no_sense_are_refused() {
         ("run raft --otlp ::::", "--otlp"),
         ("run raft --scenario nowhere.toml", "--scenario nowhere.toml"),
         ("run raft --scenario x.toml --swarm", "--swarm"),
-        ("run raft --swarm --nodes 3", "--swarm"),
+        ("run raft --swarm --scenario s.toml", "--swarm"),
     ] {
         let output = synod(&here, line);
         assert_eq!(output.status.code(), Some(2), "{line}: {}", stderr(&output));

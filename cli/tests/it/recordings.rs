@@ -8,25 +8,25 @@ use crate::{folder, stderr, stdout, synod};
 const REPLAY: &str = "3pc-seed-2.replay.jsonl";
 const FILM: &str = "3pc-seed-2.html";
 
-/// Copies a file with a change in the text of its recording.
-fn changed(here: &Path, from: &str, to: &str, change: &dyn Fn(&str) -> String) {
+/// Copies a replay file or a film with a change in its recording.
+fn changed(here: &Path, from: &str, to: &str, change: &dyn Fn(&mut Value)) {
     let text = fs::read_to_string(here.join(from)).expect("it was written");
-    let new = change(&text);
-    assert!(new != text, "{from} has nothing to change");
-    fs::write(here.join(to), new).expect("it is written");
+    let origin = synod_film::origin_in(&text);
+    let old = origin.as_deref().unwrap_or(&text).lines().last().expect("there is a last line");
+    let mut end: Value = serde_json::from_str(old).expect("it is JSON");
+    change(&mut end["end"]["recording"]);
+    // A film has the replay file as a string of JSON.
+    let quoted = |line: &str| if origin.is_some() { line.replace('"', "\\\"") } else { line.to_owned() };
+    assert!(text.contains(&quoted(old)), "{from} has nothing to change");
+    fs::write(here.join(to), text.replace(&quoted(old), &quoted(&end.to_string()))).expect("it is written");
 }
 
 /// Makes a recording look as if its code had done something else from this step on.
-fn differing_from(step: usize) -> impl Fn(&str) -> String {
-    move |text| {
-        let (before, recording) = text.split_once("\"recording\":").expect("there is a recording");
-        let at = recording.find("\"steps\":\"").expect("it has steps") + 9 + 2 * step;
-        let recording = format!(
-            "{}zz{}",
-            &recording[..at],
-            recording[at + 2..].replacen("\"digest\":\"", "\"digest\":\"z", 1)
-        );
-        format!("{before}\"recording\":{recording}")
+fn differing_from(step: usize) -> impl Fn(&mut Value) {
+    move |recording| {
+        let steps = recording["steps"].as_str().expect("it has steps");
+        recording["steps"] = format!("{}zz{}", &steps[..2 * step], &steps[2 * step + 2..]).into();
+        recording["digest"] = "other".into();
     }
 }
 
@@ -37,7 +37,7 @@ fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
     let same = synod(&here, &format!("replay {REPLAY}"));
     assert_eq!((same.status.code(), &*stderr(&same)), (Some(1), ""));
 
-    let students = |text: &str| text.replace("\"code\":\"synod\"", "\"code\":\"lab\"");
+    let students = |recording: &mut Value| recording["code"] = "lab".into();
     changed(&here, FILM, "student.html", &students);
     changed(&here, REPLAY, "student.jsonl", &students);
     changed(&here, FILM, "other.html", &differing_from(4));
@@ -60,4 +60,30 @@ fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
     assert!(stderr(&output).contains("at step 7 of the film"), "{}", stderr(&output));
     let said: Value = serde_json::from_str(&stdout(&output)).expect("it is JSON");
     assert_eq!((&said["differs_at_step"], output.status.code()), (&7.into(), Some(1)));
+}
+
+#[test]
+fn a_difference_after_the_recorded_steps_is_noticed() {
+    let here = folder("recordings-long");
+    synod(&here, "run raft --seed 1 --faults none --ops 900 --sim-time 20s --files none --html long.html");
+    changed(&here, "long.html", "late.html", &|recording| {
+        assert!(recording["whole"].is_string(), "the run is too short");
+        recording["whole"] = "other".into();
+    });
+    let output = synod(&here, "play late.html --step 10");
+    assert!(stderr(&output).contains("at step 20000 of the film or later"), "{}", stderr(&output));
+}
+
+#[test]
+fn the_film_of_another_programs_trace_does_not_lead_into_the_debugger() {
+    let here = folder("recordings-trace");
+    synod(&here, "run raft --lecture --files trace --out .");
+    let trace = fs::read_to_string(here.join("trace.jsonl")).expect("it was written");
+    fs::write(here.join("other.jsonl"), trace.replacen("\"role\":\"leader\"", "\"role\":\"follower\"", 1))
+        .expect("it is written");
+    let has_origin = |trace: &str| {
+        synod(&here, &format!("trace {trace} --html film.html"));
+        synod_film::origin_in(&fs::read_to_string(here.join("film.html")).expect("it was written")).is_some()
+    };
+    assert!(has_origin("trace.jsonl") && !has_origin("other.jsonl"));
 }

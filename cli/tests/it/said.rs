@@ -30,7 +30,11 @@ fn what_could_not_be_judged_is_no_success() {
     let told = "--scenario s.toml --set disk.damaged_at_most=5";
     let run = synod(&here, &format!("run raft --seed 1 --sim-time 5s --files none {told}"));
     assert_eq!(run.status.code(), Some(3), "{}", stdout(&run));
-    assert!(stdout(&run).contains("not checked: 3 nodes are gone for good"), "{}", stdout(&run));
+    assert!(
+        stdout(&run).contains(" nodes are gone for good, and the cluster cannot do without"),
+        "{}",
+        stdout(&run)
+    );
     let sweep = synod(&here, &format!("sweep raft --seeds 0..8 {told}"));
     assert_eq!(sweep.status.code(), Some(3), "{}", stdout(&sweep));
     // As many as it can do without.

@@ -129,6 +129,25 @@ fn sizes_are_validated_before_anything_is_derived_from_them() {
 }
 
 #[test]
+fn a_scenario_takes_the_settings_of_nodes_and_may_be_in_utf_16() {
+    let here = folder("settings-of-nodes");
+    let text = "\u{feff}[config]\r\nnode.heartbeat_interval = \"20ms\"\r\n";
+    let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fs::write(here.join("s.toml"), bytes).expect("it is written");
+    fs::write(here.join("empty.toml"), "").expect("it is written");
+    for (command, key) in
+        [("run raft --seed 1 --files none", "/trace_hash"), ("sweep raft --seeds 0..1", "/tally/hashes")]
+    {
+        let hash = |options: &str| {
+            let line = format!("{command} --json --set operations=10 --set safety=1s --scenario {options}");
+            report(&here, &line).pointer(key).cloned()
+        };
+        assert_eq!(hash("s.toml"), hash("empty.toml --set node.heartbeat_interval=20ms"));
+        assert_ne!(hash("s.toml"), hash("empty.toml"));
+    }
+}
+
+#[test]
 fn faults_do_not_shrink_the_cluster() {
     let here = folder("settings-size");
     let said = report(&here, "run sharded --seed 1 --faults none --ops 5 --sim-time 1s --files none --json");
@@ -150,9 +169,20 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
         (run, "--set node.max_bytes_in_flight=1GiB", "node.max_bytes_in_flight=1GiB has no effect"),
         (run, "--clients 2 --set clients=3", "clients is given twice: 3 replaces 2"),
         (run, "--set client.think=9s --set liveness.within=1s", "raise liveness.within"),
+        (run, "--set client.rate=10", "operations (--ops) has no effect beside client.rate"),
+        (
+            "run raft --seed 1 --ops 5 --sim-time 1s --files none",
+            "--faults clock-jump",
+            "no such fault was injected",
+        ),
+        (
+            "run rpc --seed 1 --ops 20 --sim-time 1s --faults none --files none",
+            "--set node.checked_as=at-most-once",
+            "",
+        ),
         (sweep, "--set clock.jump=1s", "the first 2 seeds are the same without it"),
         (measure, "--over clock.jump=1s,2s", "--over clock.jump has no effect"),
-        (supervisor, "--scenario n9.toml", "load.script names n9, and the nodes are n1 to n5"),
+        (supervisor, "--scenario n9.toml", "load.script names n9, and the nodes are n1 to n7"),
         (
             run,
             "--set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0",
@@ -171,9 +201,12 @@ fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     let set = "--faults none --set nodes=5 --set node.layers=4 --set node.attempts=100 --set node.timeout=1ms --set max_steps=20000";
     let output = synod(&here, &format!("run rpc --seed 1 --files trace {set}"));
     assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));
-    assert!(stderr(&output).contains("the run was stopped after 20,0"), "{}", stderr(&output));
+    assert!(stderr(&output).contains("steps, which is its max_steps"), "{}", stderr(&output));
     let text = stdout(&output);
     assert!(text.contains("? invariants       not checked: ") && text.contains("limit of steps"), "{text}");
+    let over_time =
+        synod(&here, "measure raft --over time --seeds 1 --sim-time 3s --faults none --set max_steps=500");
+    assert_eq!(over_time.status.code(), Some(3));
     let swept = synod(&here, "sweep raft --seeds 0..2 --set max_steps=100");
     assert!(stdout(&swept).contains("0 violated, 2 undecided") && swept.status.code() == Some(3));
 }

@@ -59,10 +59,10 @@ fn the_document_has_a_verdict_for_each_property() {
         { "property": "Inv", "verdict": "violated" },
         { "property": "deadlock freedom", "verdict": "not-checked", "reason": reason },
     ]);
-    assert_eq!(document["verdicts"], verdicts);
+    assert_eq!(document["properties"], verdicts);
     let document: Json =
         serde_json::from_slice(&synod(&here, "spec crdt --cfg small_three --json").stdout).expect("JSON");
-    assert_eq!(document["models"][0]["verdicts"][0]["verdict"], "holds");
+    assert_eq!(document["models"][0]["properties"][0]["verdict"], "holds");
 }
 
 #[test]

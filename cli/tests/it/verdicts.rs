@@ -83,9 +83,11 @@ fn head_of_film(page: &Path) -> String {
 #[test]
 fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
     let here = folder("verdicts-runs");
+    let jump = "[[rule]]\nat = \"1s\"\npick = [{ do = \"clock-jump\", who = \"n1\", lasts = \"1s\" }]\n";
+    fs::write(here.join("jump.toml"), jump).expect("it is written");
     for (line, property, reason) in [
         (
-            "spanner --faults clock-jump --ops 200 --sim-time 20s",
+            "spanner --scenario jump.toml --ops 100 --sim-time 3s",
             "External Consistency",
             "left its bound at ",
         ),
@@ -104,6 +106,8 @@ fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
             "Convergence after the heal",
             "liveness.operations is 0",
         ),
+        ("snapshot --sim-time 1ms --set liveness.operations=0", "Conservation", "no snapshot"),
+        ("spanner --sim-time 1ms --set liveness.operations=0", "Commit Wait", "no transaction"),
         ("raft --ops 20 --sim-time 1s --set load.reads=0", "Confirmed Reads", "no read"),
         ("raft --sim-time 10ms --set liveness.operations=0", "Linearizability", "no call was answered"),
     ] {
@@ -158,6 +162,14 @@ fn a_model_check_names_what_it_leaves_out() {
         entry(&cut_short["properties"], "Log Matching")["reason"],
         "the search did not visit every state"
     );
+
+    for (line, property) in [
+        ("chord --budget crashes=1,timers=0", "Sufficient Principals"),
+        ("snapshot --budget requests=0,timers=0", "Conservation"),
+        ("snapshot --budget requests=0,timers=0", "Convergence after the heal"),
+    ] {
+        assert!(with(&report(&here, &format!("check {line}")), "not-checked").contains(&property), "{line}");
+    }
 
     let text = stdout(&synod(&here, "check bracha --scope twin --budget drops=1"));
     assert!(

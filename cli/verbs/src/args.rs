@@ -510,6 +510,8 @@ fn knob_of_a_run(text: &str) -> Result<Knob, String> {
         Some((name, value)) if name.trim().starts_with(node_knobs::PREFIX) => {
             Ok(Knob((name.trim().to_owned(), value.trim().to_owned())))
         }
+        Some(("ops", value)) => Err(format!("the setting of --ops is operations={value}")),
+        Some(("sim-time" | "sim_time", value)) => Err(format!("the setting of --sim-time is safety={value}")),
         Some((name, _)) if !name.contains('.') && !Config::knobs().iter().any(|knob| knob == name.trim()) => {
             knob(text).map_err(|why| format!("{why}\nA setting of the nodes is written node.{}", name.trim()))
         }

@@ -27,6 +27,9 @@ use crate::{algorithms, exit::Exit, failure::Failure};
 /// stretches, unless all are asked for.
 const WHOLE: usize = 40_000_000;
 
+/// This many bytes of a trace are compared with a new run. `synod run` writes a shorter trace in full.
+const COMPARED: usize = 4_100_000;
+
 /// Films a run, which is made once more for that.
 pub(crate) fn of_run(
     entry: &Entry,
@@ -49,15 +52,15 @@ pub(crate) fn of_run(
     };
     (entry.record)(config, node, &header, wanted).map_err(Failure::internal)?;
     let film = camera.film().map_err(Failure::internal)?;
-    let film = film.with_origin(origin(&entry.subject, config, node));
+    let film = film.with_origin(timed(config, node).recording(&entry.subject));
     Ok(judged(film, run))
 }
 
-/// A replay file from which `synod play` can make a run again.
-fn origin(subject: &Subject, config: &Config, node: &Json) -> String {
+/// Describes a run so that `synod play` can make it again.
+fn timed(config: &Config, node: &Json) -> Counterexample {
     let (seed, nodes, node) = (Some(config.seed), config.nodes, node.clone());
     let course = Course::Timed(Box::new(config.clone()));
-    Counterexample { seed, nodes, node, violation: nothing("a simulated run"), course }.recording(subject)
+    Counterexample { seed, nodes, node, violation: nothing("a simulated run"), course }
 }
 
 /// Reads a recorded run. If this program knows the algorithm, the film also shows what only that can tell, such as the roles of the
@@ -67,37 +70,66 @@ pub(crate) fn read(trace: impl BufRead) -> Result<Film, TraceFileError> {
 }
 
 /// Films a recorded run, and says what was written.
-pub(crate) fn of_trace(film: Film, page: &Path) -> Result<Exit, Failure> {
-    let shown = write(&with_verdict(film), page)?;
+pub(crate) fn of_trace(film: Film, trace: impl BufRead, page: &Path) -> Result<Exit, Failure> {
+    let shown = write(&with_verdict(film, trace), page)?;
     wrote(page, shown);
     Ok(Exit::Holds)
 }
 
 /// Finds out what a recorded run violates, which a trace does not say.
 ///
-/// The header of a simulated run has its whole configuration, so the run can be made again and judged. If the new run has another number
-/// of steps, the trace was written by another version, and the film gets no verdict.
-fn with_verdict(film: Film) -> Film {
+/// The header of a simulated run has its whole configuration, so the run can be made again and judged. If the new run has other
+/// steps, the trace was written by other code, and the film gets neither a verdict nor a way into the debugger.
+fn with_verdict(film: Film, trace: impl BufRead) -> Film {
     let header = film.header();
     let run = algorithms::find(&header.algorithm).and_then(|entry| {
         (entry.subject.read_node)(&header.node_config).ok()?;
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
         let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
-        let origin = origin(&entry.subject, &config, &header.node_config);
-        Some((origin, run))
+        let timed = timed(&config, &header.node_config);
+        let is_the_same = film.last_step().map(|step| step + 1) == Some(run.counts.steps)
+            && begins_alike(&entry.subject, &timed, trace);
+        is_the_same.then(|| (timed.recording(&entry.subject), run))
     });
-    let is_the_same = |(_, run): &(_, Run)| film.last_step().map(|step| step + 1) == Some(run.counts.steps);
-    match run.filter(is_the_same) {
+    match run {
         Some((origin, run)) => judged(film.with_origin(origin), &run),
         None => film,
     }
 }
 
+/// Says whether the first megabytes of a run have the steps that the trace has under the same numbers. A trace may leave steps out.
+fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) -> bool {
+    let mut buffer = vec![0; COMPARED];
+    let mut rest = &mut buffer[..];
+    // The run ends when the buffer is full.
+    (subject.stage)(run, &Default::default(), &mut rest);
+    let written = COMPARED - rest.len();
+    let lines = buffer[..written].split_inclusive(|byte| *byte == b'\n');
+    let steps: Vec<&[u8]> = lines.skip(1).filter(|line| line.ends_with(b"\n")).collect();
+    let parsed = |line: &[u8]| serde_json::from_slice::<Json>(line).ok();
+    for line in trace.split(b'\n').skip(1).map_while(Result::ok) {
+        let Some(step) = parsed(&line) else { continue };
+        match step["number"].as_u64().map(|number| steps.get(number as usize)) {
+            Some(None) => break,
+            Some(Some(ours)) if ours.trim_ascii() != line.trim_ascii() && parsed(ours) != Some(step) => {
+                return false;
+            }
+            _ => {}
+        }
+    }
+    true
+}
+
 /// `--svg`: a stretch of a recorded run as a picture.
-pub(crate) fn draw(film: Film, steps: Option<&[u64]>, picture: &Path) -> Result<Exit, Failure> {
+pub(crate) fn draw(
+    film: Film,
+    trace: impl BufRead,
+    steps: Option<&[u64]>,
+    picture: &Path,
+) -> Result<Exit, Failure> {
     let steps = steps.and_then(|steps| Some((*steps.first()?, *steps.last()?)));
     // A picture of chosen steps goes without the verdict, which is about the whole run.
-    let film = if steps.is_some() { film } else { with_verdict(film) };
+    let film = if steps.is_some() { film } else { with_verdict(film, trace) };
     let (text, shown) = film.drawn(steps).map_err(Failure::usage)?;
     save_picture(picture, &text)?;
     wrote(picture, shown);

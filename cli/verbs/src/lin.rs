@@ -59,7 +59,9 @@ pub(crate) fn lin(args: &LinArgs) -> Exit {
     for Judged { path, judgement, notes: Notes { unread_columns, .. } } in &judged {
         if !unread_columns.is_empty() && !matches!(judgement, Err(Refusal::MayBeKey(_))) {
             let (path, columns) = (path.display(), unread_columns.join(", "));
-            eprintln!("note: {path}: these columns were ignored: {columns}");
+            eprintln!(
+                "note: {path}: these columns were ignored: {columns}; if one names the object of an operation, say --key"
+            );
         }
     }
     for Judged { path, judgement, .. } in &judged {

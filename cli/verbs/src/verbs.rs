@@ -1,7 +1,7 @@
 //! The verbs: from the command line to their work, and to what they print. Data goes to stdout, chatter to stderr.
 use std::{
     fs::{self, File},
-    io::{self, BufRead, BufReader, IsTerminal, Read, stderr},
+    io::{self, BufRead, BufReader, IsTerminal, stderr},
     path::Path,
     sync::{
         Arc,
@@ -56,11 +56,24 @@ pub(crate) fn grouped(number: u64) -> String {
 
 /// Reads a scenario with the predicates and messages of this algorithm.
 fn read_scenario(entry: &Entry, file: &Path) -> Result<Scenario, Failure> {
-    let text = fs::read_to_string(file).map_err(|error| {
+    let text = fs::read(file).map(decoded).map_err(|error| {
         Failure::usage(anyhow::anyhow!("--scenario {}: {}", file.display(), unreadable(&error)))
     })?;
     (entry.scenario)(&text)
         .map_err(|error| Failure::usage(anyhow::anyhow!("--scenario {}, {error}", file.display())))
+}
+
+/// Decodes a text file in UTF-8, in UTF-16 with a byte order mark, or else in Latin-1.
+fn decoded(bytes: Vec<u8>) -> String {
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        String::from_utf16_lossy(&bytes[2..].as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
+    };
+    match bytes[..] {
+        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
+        _ => String::from_utf8(bytes)
+            .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect()),
+    }
 }
 
 /// Why a file cannot be read.
@@ -72,14 +85,17 @@ fn unreadable(error: &io::Error) -> String {
     }
 }
 
-/// Opens a file to be read as a whole.
+/// Opens a file to be read as a whole, after its byte order mark if it has one.
 fn open(path: &Path) -> Result<BufReader<File>, Failure> {
     let open = || {
-        let mut file = File::open(path)?;
+        let mut file = BufReader::new(File::open(path)?);
         // A folder can be opened, so only reading from it shows that it is no file.
-        file.read(&mut []).map(|_| file)
+        if file.fill_buf()?.starts_with("\u{feff}".as_bytes()) {
+            file.consume(3);
+        }
+        Ok(file)
     };
-    open().map(BufReader::new).map_err(|error| {
+    open().map_err(|error: io::Error| {
         Failure::environment(anyhow::anyhow!("{} cannot be read: {}", path.display(), unreadable(&error)))
     })
 }

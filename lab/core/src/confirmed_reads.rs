@@ -36,8 +36,8 @@ impl<N: Node> ConfirmedReads<N> {
     }
 }
 
-/// The property that an unconfirmed answer violates.
-pub(crate) const CONFIRMED_READS: &str = "Confirmed Reads";
+/// The property that an unconfirmed answer to a read violates.
+pub const CONFIRMED_READS: &str = "Confirmed Reads";
 
 /// Watches the reads of a run. While none is open, it notes nothing: what was sent before a read was asked does not confirm it.
 pub(crate) struct ReadWatch<N: Node> {

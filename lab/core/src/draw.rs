@@ -30,11 +30,16 @@ impl Overrides {
     /// # Errors
     /// They make no sense together.
     pub fn node(&self, subject: &Subject, config: &Config) -> Result<Option<Json>, ConfigError> {
-        if !self.set.iter().any(node_knobs::is_of_nodes) {
+        let set = self.of_nodes();
+        if set.is_empty() {
             return Ok(None);
         }
         let drawn = (subject.drawn_node)(config);
-        node_knobs::turned_from(subject, drawn, config.nodes, &self.set).map(Some).map_err(ConfigError::Nodes)
+        node_knobs::turned_from(subject, drawn, config.nodes, &set).map(Some).map_err(ConfigError::Nodes)
+    }
+
+    fn of_nodes(&self) -> Vec<Override> {
+        node_knobs::given(self.scenario.as_ref().map(|(_, scenario)| scenario), &self.set)
     }
 
     /// The overrides as a tally lists them: only tallies with the same list are merged. A scenario is listed with the name of its file
@@ -88,7 +93,8 @@ pub fn try_draw(
     let config = draw(subject, seed, faults, overrides);
     check_size(subject, &config)?;
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
-    let node = node_knobs::turned_from(subject, (subject.drawn_node)(&config), config.nodes, &overrides.set)?;
+    let node =
+        node_knobs::turned_from(subject, (subject.drawn_node)(&config), config.nodes, &overrides.of_nodes())?;
     Ok((config, node))
 }
 

@@ -378,10 +378,12 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     };
     let promise = A::promise();
     explored.always.retain(|name| !promise.is_nothing() || *name != promise.property());
-    let is_answered = explored.sometimes.iter().any(|about| about.name == "a call returned" && about.did);
+    let has_settled = has_settled.load(Ordering::Relaxed);
+    let search = synod_model_check::Search::new(scope.budget, has_settled, &explored.sometimes);
     for name in &explored.always {
-        let reason = M::not_checked(name, scope.budget, has_settled.load(Ordering::Relaxed));
-        let unanswered = (*name == promise.property() && !is_answered).then_some("no call is ever answered");
+        let reason = M::not_checked(name, &search);
+        let is_idle = *name == promise.property() && !search.reached("a call returned");
+        let unanswered = is_idle.then_some("no call is ever answered");
         if let Some(reason) = reason.or(unanswered) {
             skipped.set(name, Verdict::NotChecked(reason.to_owned()));
         }

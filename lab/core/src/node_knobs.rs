@@ -3,7 +3,7 @@ use std::{ops::Range, time::Duration};
 
 use bytesize::ByteSize;
 use serde_json::Value as Json;
-use synod_simulator::{Config, KnobError, Override, from_json};
+use synod_simulator::{Config, KnobError, Override, Scenario, from_json};
 
 use crate::{commands::span, load::Words, simulated::to_json, subject::Subject};
 
@@ -14,6 +14,11 @@ pub const PREFIX: &str = "node.";
 /// Is this a setting of the nodes, and no knob of the simulator?
 pub fn is_of_nodes((name, _): &Override) -> bool {
     name.starts_with(PREFIX)
+}
+
+/// Returns the settings of the nodes in a scenario and on the command line, in the order in which they apply.
+pub(crate) fn given(scenario: Option<&Scenario>, set: &[Override]) -> Vec<Override> {
+    scenario.into_iter().flat_map(|it| &it.knobs).chain(set).filter(|it| is_of_nodes(it)).cloned().collect()
 }
 
 /// Corrects the names of settings that belong to the load: `node.type=tags` becomes `load.type=tags` if the nodes have no `type`

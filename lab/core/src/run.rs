@@ -167,6 +167,7 @@ pub fn run<A: Simulated>(
     let history = promise.plain_history(&outcome.calls).map_err(RunError::History)?;
     let (judged, anomalies) = anomalies::judge(&history, promise.property(), promise.1, CHECKER_STEPS);
     anomalies.tally(&mut counting.tally);
+    story.is_stopped = config.has_stopped(&outcome.counts, outcome.end);
     story.verdicts =
         properties.verdicts(&End::of(config, &outcome), Some(&judged), &|name| watch.not_checked(name));
     Ok(Run {

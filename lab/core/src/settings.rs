@@ -45,9 +45,7 @@ impl Settings {
         let mut config = self.merge(subject, seed)?;
         check_size(subject, &config)?;
         self.derive_pace(&mut config);
-        let of_nodes: Vec<Override> =
-            self.set.iter().filter(|it| node_knobs::is_of_nodes(it)).cloned().collect();
-        let node = configure(subject, &mut config, &of_nodes)?;
+        let node = configure(subject, &mut config, &node_knobs::given(self.followed(), &self.set))?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
             config.tolerance.needed = Some(config.nodes);
@@ -93,8 +91,8 @@ impl Settings {
     fn derive_pace(&self, config: &mut Config) {
         if !self.is_given("client.think") {
             let mut paced = config.clone();
-            // Calls without a limit cannot be spread over the run, and keep the default pace.
-            if config.operations == u64::MAX {
+            // Calls without a limit cannot be spread over the run, and keep the default pace. An open loop has no limit.
+            if config.operations == u64::MAX || config.is_open_loop() {
                 let Usual { clients, operations, sim_time, .. } = self.usual;
                 (paced.clients, paced.operations, paced.safety) = (clients, operations, sim_time);
             }
@@ -115,6 +113,12 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
         {
             warnings.push(format!("{name} is given twice: {last} replaces {value}"));
         }
+    }
+    if config.is_open_loop() && set.iter().any(|(name, _)| name == "operations") {
+        warnings.push(
+            "operations (--ops) has no effect beside client.rate, whose calls last for the whole run"
+                .to_owned(),
+        );
     }
     for (name, value) in config.workload() {
         let words = value.split(|c: char| !c.is_alphanumeric());

@@ -212,6 +212,8 @@ pub struct Story {
     firsts: firsts::Firsts,
     /// The verdicts on the run. They are kept here because [`Run`](crate::run::Run) cannot gain a field.
     pub(crate) verdicts: Verdicts,
+    /// Whether the run was stopped at its limit of steps.
+    pub(crate) is_stopped: bool,
 }
 
 /// The longest story that is printed as a whole, in lines. Of a longer one, only the beginning and the end are printed.

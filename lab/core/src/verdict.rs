@@ -16,6 +16,7 @@ use crate::{
     simulated::{Invariants, Simulated, watch},
 };
 
+pub use crate::confirmed_reads::CONFIRMED_READS;
 mod properties;
 pub use properties::Exemption;
 pub(crate) use properties::{Ask, End, Properties};

@@ -7,6 +7,10 @@ const WELL_FORMED: &str = "Well-Formed Replies";
 const EVERY_REPLY: &str = "Every Request Is Answered";
 const AVAILABILITY: &str = "Availability";
 
+/// Only a strict test calls these findings violations, and they violate more than the workload's property says.
+const STRICT: [&str; 5] =
+    ["invented value", "duplicate value", "refused value", "divergence", "offset never committed"];
+
 impl Test {
     /// Returns the same verdict on the form of the replies and on each property of the workload.
     pub(crate) fn all_properties(&self, verdict: &Verdict) -> Verdicts {
@@ -25,6 +29,7 @@ impl Test {
             ("no reply", ..) => EVERY_REPLY,
             ("unavailable", ..) => AVAILABILITY,
             (_, Some(property), _) => property,
+            _ if STRICT.contains(&kind) => kind,
             // The models of transactions are named by their findings, and other findings say nothing about them.
             (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,
             _ => kind,

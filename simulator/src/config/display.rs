@@ -34,9 +34,7 @@ impl fmt::Display for Config {
         writeln!(f, "clients = {clients}")?;
         writeln!(f, "operations = {operations}")?;
         writeln!(f, "safety = {safety:?}")?;
-        if let Some(steps) = load.get(MAX_STEPS) {
-            writeln!(f, "{MAX_STEPS} = {steps}")?;
-        }
+        writeln!(f, "{MAX_STEPS} = {}", load.get(MAX_STEPS).map_or("default", String::as_str))?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
         if let Some(rate) = load.get(RATE) {

@@ -204,6 +204,7 @@ impl Slot<'_> {
             Slot::Rate(load) => {
                 drop(load.insert(RATE.to_owned(), Rate::parse(text).map(|_| text.to_owned())?))
             }
+            Slot::MaxSteps(load) if text == "default" => drop(load.remove(MAX_STEPS)),
             Slot::MaxSteps(load) => {
                 load.insert(MAX_STEPS.to_owned(), text.replace('_', "").parse::<u64>().ok()?.to_string());
             }

@@ -85,7 +85,8 @@ impl Reader<'_> {
                     return Err(self.error(value.span(), what));
                 }
             };
-            let set = Config::new(0).set_knob(&name_here, &text);
+            let is_of_nodes = name_here.starts_with(super::OF_NODES);
+            let set = if is_of_nodes { Ok(()) } else { Config::new(0).set_knob(&name_here, &text) };
             set.map_err(|error| match error {
                 KnobError::Unknown { .. } | KnobError::Load { .. } => {
                     self.error(name.span(), error.to_string())

@@ -84,8 +84,12 @@ impl<N: Node<Request = Request, Response = Response> + AsRef<Spanner>> Observer<
 
     fn not_checked(&self, property: &str) -> Option<String> {
         let rests_on_clocks = [COMMIT_WAIT, EXTERNAL_CONSISTENCY, NO_STALE_READS].contains(&property);
-        let (id, at) = self.bound_broken.filter(|_| rests_on_clocks)?;
-        Some(format!("the clock of {id} left its bound at {at}"))
+        if let Some((id, at)) = self.bound_broken.filter(|_| rests_on_clocks) {
+            return Some(format!("the clock of {id} left its bound at {at}"));
+        }
+        let is_idle = self.appends.is_empty() && self.reads.is_empty();
+        (is_idle && (rests_on_clocks || property == SNAPSHOTS_ARE_FINAL))
+            .then(|| "no transaction was answered".into())
     }
 }
 

@@ -66,10 +66,12 @@ impl Simulated for Broadcast {
 
     /// Integrity, and the order that is guaranteed.
     fn invariants() -> Box<dyn Invariants<BroadcastNode>> {
-        let best_effort = |node: &BroadcastNode| {
-            (node.guarantee() == Guarantee::BestEffort).then_some("best-effort broadcast does not promise it")
-        };
-        Box::new((Watch::<u64>::default(), Exemption::new(CONVERGENCE, best_effort)))
+        let best_effort = Exemption::when(
+            &[CONVERGENCE],
+            "best-effort broadcast does not promise it",
+            |node: &BroadcastNode| node.guarantee() == Guarantee::BestEffort,
+        );
+        Box::new((Watch::<u64>::default(), best_effort))
     }
 
     fn properties(config: &Config) -> &'static [&'static str] {

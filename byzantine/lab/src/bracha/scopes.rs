@@ -1,6 +1,6 @@
 //! The scopes of the model checker, and the properties that it checks.
 use synod_byzantine::bracha::{BrachaEvent, Config, watch};
-use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
+use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{NodeId, Violation, liars::Liars};
 
 use super::{Bracha, BrachaNode};
@@ -97,10 +97,10 @@ impl Watch<BrachaNode> for Memory {
         lacking.map_or(Ok(()), |story| Err(Violation::new(TOTALITY, story)))
     }
 
-    fn not_checked(property: &str, budget: Budget, has_settled: bool) -> Option<&'static str> {
+    fn not_checked(property: &str, search: &Search<'_>) -> Option<&'static str> {
         match property {
-            TOTALITY if !has_settled => Some("no state has all messages delivered"),
-            TOTALITY if budget.crashes + budget.drops > 0 => {
+            TOTALITY if !search.has_settled => Some("no state has all messages delivered"),
+            TOTALITY if search.budget.crashes > 0 || search.budget.drops > 0 => {
                 Some("paths with a crash or a loss are left out")
             }
             _ => None,

@@ -34,7 +34,7 @@ pub(crate) struct RunArgs {
     pub algorithm: &'static Entry,
 
     /// Number of nodes, usually odd [default: the algorithm's own; at least 5 with --faults or --scenario]
-    #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=99), allow_negative_numbers = true)]
+    #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=1_000), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 
     /// The seed of all random choices; the same seed repeats the run [default: random, and printed]
@@ -62,7 +62,7 @@ pub(crate) struct RunArgs {
     pub liars: LiarArgs,
 
     /// Let the seed choose the faults and their rates, the numbers of nodes and clients, and the workload
-    #[arg(long, conflicts_with_all = ["scenario", "nodes", "clients"])]
+    #[arg(long, conflicts_with = "scenario")]
     pub swarm: bool,
 
     /// Number of clients, each with one open call at a time [default: 8 for most algorithms]

@@ -1,7 +1,7 @@
 //! Finds out whether an ignored column would change the verdict if it were a part of the key.
 //!
 //! The history is split by each such column and checked again. Nearly any column changes the verdict of a correct history, because
-//! it parts reads from their writes. So [`Suspicion`] says for each column which changes are a reason to refuse the file.
+//! it parts reads from their writes. So [`Suspicion`] says of each column whether a change is a reason to refuse the file.
 use synod_linearizability::{Columns, KeyColumns, Options, Suspicion};
 
 use super::refusal::Refusal;
@@ -23,7 +23,7 @@ pub(super) struct Splits<'a> {
     columns: &'a Columns,
     check: CheckSplit<'a>,
     options: &'a Options,
-    verdicts: Vec<(Vec<&'a str>, Suspicion, Exit)>,
+    verdicts: Vec<(Vec<&'a str>, Exit)>,
     labels: Vec<&'a str>,
 }
 
@@ -34,19 +34,19 @@ impl<'a> Splits<'a> {
         for (name, suspicion) in columns.suspects() {
             match suspicion {
                 Suspicion::Label => splits.labels.push(name),
-                _ => splits.add(vec![name], suspicion),
+                _ => splits.add(vec![name]),
             }
         }
         // A key may have several columns, of which none changes the verdict alone.
-        let keys = splits.verdicts.iter().filter(|(_, suspicion, _)| *suspicion == Suspicion::Key);
-        if let names @ [_, _, ..] = &keys.map(|(names, ..)| names[0]).collect::<Vec<_>>()[..] {
-            splits.add(names.to_vec(), Suspicion::Key);
+        if let names @ [_, _, ..] = &splits.verdicts.iter().map(|(names, _)| names[0]).collect::<Vec<_>>()[..]
+        {
+            splits.add(names.to_vec());
         }
         splits
     }
 
-    fn add(&mut self, names: Vec<&'a str>, suspicion: Suspicion) {
-        self.verdicts.extend(self.verdict(&names).map(|verdict| (names, suspicion, verdict)));
+    fn add(&mut self, names: Vec<&'a str>) {
+        self.verdicts.extend(self.verdict(&names).map(|verdict| (names, verdict)));
     }
 
     fn verdict(&self, names: &[&str]) -> Option<Exit> {
@@ -60,19 +60,18 @@ impl<'a> Splits<'a> {
     /// # Errors
     /// A column that may be a key changes the verdict.
     pub(super) fn compare(&self, verdict: Exit, model: &str) -> Result<Vec<String>, Refusal> {
-        let changes = |(_, suspicion, split): &&(Vec<&str>, Suspicion, Exit)| {
-            let is_doubt = *suspicion == Suspicion::Key && verdict != Exit::Inconclusive;
-            *split != verdict && (*split == Exit::Holds || is_doubt)
+        let changes = |(_, split): &&(Vec<&str>, Exit)| {
+            *split != verdict && (*split == Exit::Holds || verdict != Exit::Inconclusive)
         };
         let mut changed: Vec<_> = self.verdicts.iter().filter(changes).collect();
         // The split under which the history holds is the likeliest to be meant.
-        changed.sort_by_key(|(names, _, split)| (*split != Exit::Holds, names.len()));
+        changed.sort_by_key(|(names, split)| (*split != Exit::Holds, names.len()));
         let said = |verdict: Exit| match verdict {
             Exit::Holds => model.to_owned(),
             Exit::Violated => format!("not {model}"),
             _ => "not decided".to_owned(),
         };
-        if let Some(((names, _, split), others)) = changed.split_first() {
+        if let Some(((names, split), others)) = changed.split_first() {
             let (quoted, flag) = (names.join("` and `"), argument(names));
             let mut reason = format!(
                 "the verdict depends on `{quoted}`, which is not read: the history is {} without it, and {} with it in the \

@@ -56,7 +56,16 @@ impl Judgement {
             ));
         }
         let read = History::read_with_columns(text, &reading(args), keys::declared(args));
-        let (history, columns) = read.map_err(Refusal::Malformed)?;
+        let (history, columns) = read.map_err(|error| {
+            let is_absent =
+                |key: &&String| !text.to_lowercase().contains(&key.trim_start_matches(':').to_lowercase());
+            match (&error, args.key.iter().find(is_absent)) {
+                (synod_linearizability::HistoryError::MissingField { field: "key", .. }, Some(key)) => {
+                    Refusal::MayBeKey(format!("--key {key}: the file has no such column; check its spelling"))
+                }
+                _ => Refusal::Malformed(error),
+            }
+        })?;
         let check_split = |parts: &[u64], options: &Options| {
             let split = history.split(parts)?;
             Some(find(text, &split, args, options).0.exit())

@@ -237,13 +237,13 @@ impl<'a> Checked<'a> {
                 "difference": self.model.compare(outcome).err(),
                 "checks_deadlock": report.checks_deadlock,
                 "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
-                "verdicts": verdicts,
+                "properties": verdicts,
                 "never_fired": report.never_fired,
                 "warnings": report.warnings,
                 "notes": report.notes,
             }),
             Err(error) => {
-                json!({ "cfg": cfg, "as_expected": false, "error": error.to_string(), "verdicts": verdicts })
+                json!({ "cfg": cfg, "as_expected": false, "error": error.to_string(), "properties": verdicts })
             }
         }
     }

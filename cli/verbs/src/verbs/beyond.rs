@@ -23,7 +23,7 @@ pub(super) fn its_promise(
 }
 
 /// Whether the fault came about in runs in which it could.
-fn happened(fault: Fault, counts: &Counts) -> bool {
+pub(super) fn happened(fault: Fault, counts: &Counts) -> bool {
     let times = match fault {
         // These are there all the time.
         Fault::Delay | Fault::Clock | Fault::Bandwidth => return true,

@@ -21,9 +21,6 @@ use crate::{
 mod chart;
 mod time;
 
-/// The largest number that `synod run --nodes` takes. Larger clusters are set with `--set nodes=N`.
-const MOST_NODES_OF_RUN: u32 = 99;
-
 /// Measures, and writes the table.
 ///
 /// # Errors
@@ -136,9 +133,9 @@ fn check_place(file: &Path) -> Result<(), Failure> {
 
 /// The command line of `synod run` with the options that all runs share.
 fn run_args(args: &MeasureArgs) -> RunArgs {
-    let mut run = RunArgs {
+    RunArgs {
         algorithm: args.algorithm,
-        nodes: args.nodes.filter(|nodes| *nodes <= MOST_NODES_OF_RUN),
+        nodes: args.nodes,
         seed: None,
         faults: args.faults.clone(),
         scenario: args.scenario.clone(),
@@ -157,10 +154,7 @@ fn run_args(args: &MeasureArgs) -> RunArgs {
         otlp_detail: SpanDetail::default(),
         json: false,
         verbose: false,
-    };
-    let many = args.nodes.filter(|nodes| *nodes > MOST_NODES_OF_RUN);
-    run.set.extend(many.map(|nodes| Knob(("nodes".to_owned(), nodes.to_string()))));
-    run
+    }
 }
 
 /// The command line of `synod run` for one value of the setting.

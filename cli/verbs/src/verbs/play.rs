@@ -53,7 +53,7 @@ pub(crate) struct PlayArgs {
     #[arg(long, value_name = "N", value_parser = whole::<u32>(1..=9), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 
-    /// Start after this step of the file, numbered as in its timeline [default: the last step]
+    /// Start after this step of the file, numbered as in its timeline [default: the last step of a counterexample; the film of a simulated run needs one]
     #[arg(long, value_name = "N", value_parser = whole::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub step: Option<u64>,
 
@@ -165,6 +165,12 @@ fn subject_and_beginning(
             "{}: this violation depends on timing, and the debugger has no clocks; see it with `synod replay`",
             file.display()
         )));
+    }
+    if recording.is_none() && of_film.is_some() && !found.is_violated() {
+        eprintln!(
+            "warning: {}: this film does not record whose code made it; the debugger runs this program's",
+            file.display()
+        );
     }
     let differs = match recording {
         Some(recording) => recording.difference(subject, &found).map(|difference| difference.to_string()),

@@ -118,16 +118,16 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         println!("  it goes another way now: action {number} cannot happen ({action})");
     }
     println!();
+    if replayed.violation.is_none() {
+        for (names, reason) in replayed.verdicts().not_checked() {
+            println!("? not checked: {names}: {reason}");
+        }
+    }
     match &replayed.violation {
         Some(Violation { property, story }) => println!("{BAD}✗ {property}{BAD:#}: {story}"),
         None if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
         None if found.is_violated() => println!("  nothing is violated any more"),
         None => println!("  nothing is violated"),
-    }
-    if replayed.violation.is_none() {
-        for (names, reason) in replayed.verdicts().not_checked() {
-            println!("? not checked: {names}: {reason}");
-        }
     }
     if let (Some(node), Some(state)) = (state, &replayed.state) {
         println!("\n{node} after step {steps}:");

@@ -13,7 +13,7 @@ use synod_lab_core::{
     Entry,
     record::{Limit, Wanted},
 };
-use synod_simulator::{Config, Fault};
+use synod_simulator::{Config, Counts, Fault};
 use synod_telemetry::{Detail, Spans, jaeger_json, otlp_json, trace_file::Header};
 
 use crate::{
@@ -22,7 +22,7 @@ use crate::{
     failure::Failure,
     files::Folder,
     film,
-    verbs::{ends_without_a_trace, grouped, is_terminal},
+    verbs::{beyond, ends_without_a_trace, grouped, is_terminal},
 };
 
 #[cfg(feature = "otlp")]
@@ -83,12 +83,16 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
     if config.has_stopped(&run.counts, run.end) {
         let (steps, end) = (grouped(run.counts.steps), run.end);
-        eprintln!(
-            "warning: the run was stopped after {steps} steps, at {end} of virtual time, because its steps far outgrow its calls; \
-             look for retries or timers that multiply, or raise the limit with --set max_steps=N"
-        );
+        let why = match config.load.contains_key("max_steps") {
+            true => "which is its max_steps",
+            false => {
+                "because its steps far outgrow its calls; look for retries or timers that multiply, or raise the limit with --set max_steps=N"
+            }
+        };
+        eprintln!("warning: the run was stopped at {end} of virtual time, after {steps} steps, {why}");
     }
     if run.violation.is_none() && !config.has_stopped(&run.counts, run.end) {
+        warn_of_absent_faults(args.faults.as_ref().map_or(&[], |faults| &faults.0), &config, &run.counts);
         for rule in &run.idle_rules {
             eprintln!(
                 "warning: rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"
@@ -239,6 +243,22 @@ fn again(
     let spans = recorded.spans.take().map(|spans| spans.with_detail(detail));
     report.recorded = Some((recorded.steps, recorded.of));
     Ok(spans)
+}
+
+/// Warns of each class in a short list of faults that the run was too short to inject. A long list is not expected to strike in full.
+fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
+    let is_absent = |fault: &&Fault| {
+        let is_reported =
+            config.idle_damage().contains(fault) || **fault == Fault::Wipe && config.wipes_nobody();
+        Fault::STRIKES.contains(fault) && !is_reported && !beyond::happened(**fault, counts)
+    };
+    let absent: Vec<&str> = listed.iter().filter(is_absent).map(|fault| fault.name()).collect();
+    if !absent.is_empty() && listed.len() <= 3 {
+        eprintln!(
+            "warning: --faults {}: no such fault was injected; make the run longer, or try another seed",
+            absent.join(",")
+        );
+    }
 }
 
 /// Warns if faults were asked for that cannot strike: otherwise one would believe that the algorithm survived them.

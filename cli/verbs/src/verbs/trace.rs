@@ -74,11 +74,11 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
     };
     if let Some(page) = &args.html {
         let film = film::read(open(&args.trace)?).map_err(unreadable)?;
-        return film::of_trace(film, page);
+        return film::of_trace(film, open(&args.trace)?, page);
     }
     if let Some(picture) = &args.svg {
         let film = film::read(open(&args.trace)?).map_err(unreadable)?;
-        return film::draw(film, args.steps.as_deref(), picture);
+        return film::draw(film, open(&args.trace)?, args.steps.as_deref(), picture);
     }
     let reader = Reader::new(open(&args.trace)?).map_err(unreadable)?;
     let whole = {

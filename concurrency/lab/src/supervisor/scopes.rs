@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use synod_concurrency::{Command, Config, Phase, Process, Request, Restart, Strategy, at_rest};
-use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
+use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Node, Violation};
 
 use super::{Supervisor, situations};
@@ -85,8 +85,8 @@ impl Watch<Process> for Memory {
         self.0.step(moment.after, moment.effects, &at)
     }
 
-    fn not_checked(property: &str, _: Budget, has_settled: bool) -> Option<&'static str> {
-        (property == AT_REST && !has_settled).then_some("no state has all signals delivered")
+    fn not_checked(property: &str, search: &Search<'_>) -> Option<&'static str> {
+        (property == AT_REST && !search.has_settled).then_some("no state has all signals delivered")
     }
 
     /// No signal is on its way, so only a worker's cleanup can keep the tree from rest.

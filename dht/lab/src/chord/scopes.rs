@@ -3,7 +3,7 @@ use synod_dht::{
     ChordEvent, Config, Request, Timer, point_of,
     watch::{self, ONE_RING, ORDERED_LISTS, PRINCIPALS, SINGLE_HOLDER},
 };
-use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
+use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 
 use super::{Chord, ChordNode};
@@ -120,5 +120,12 @@ impl Watch<ChordNode> for Memory {
             seen.see(APPENDAGE);
         }
         watch::list_is_sound(node)
+    }
+
+    fn not_checked(property: &str, search: &Search<'_>) -> Option<&'static str> {
+        let reason =
+            "paths on which a member of the base crashes are left out; nothing is violated on the others";
+        (property != SINGLE_HOLDER && Self::ALWAYS.contains(&property) && search.budget.crashes > 0)
+            .then_some(reason)
     }
 }

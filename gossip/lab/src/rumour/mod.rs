@@ -83,11 +83,11 @@ impl Simulated for Rumour {
     }
 
     fn invariants() -> Box<dyn Invariants<RumourNode>> {
-        let only_rumours = |site: &RumourNode| {
-            (site.config().anti_entropy_every == 0)
-                .then_some("without anti-entropy, a rumour may miss a site")
-        };
-        Box::new((Watch::default(), Exemption::new(CONVERGENCE, only_rumours)))
+        let reason = "without anti-entropy, a rumour may miss a site";
+        let only_rumours = Exemption::when(&[CONVERGENCE], reason, |site: &RumourNode| {
+            site.config().anti_entropy_every == 0
+        });
+        Box::new((Watch::default(), only_rumours))
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {

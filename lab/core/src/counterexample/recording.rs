@@ -12,10 +12,10 @@ use fnv::FnvHasher;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::Counterexample;
+use super::{Counterexample, Course};
 use crate::{data::GoOn, subject::Subject};
 
-/// A recording covers at most this many steps, because each takes two bytes and the time to write it as JSON.
+/// A recording has at most this many steps of a timed run, because each takes two bytes and the time to write it as JSON.
 const MAX_STEPS: usize = 20_000;
 
 /// The name for the code of this repository's algorithms.
@@ -30,6 +30,9 @@ pub struct Recording {
     steps: String,
     /// The whole hash after the last of these steps.
     digest: String,
+    /// The trace hash of a run that has more steps than these.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    whole: Option<String>,
 }
 
 /// The first step at which a replay differs from its recording.
@@ -38,22 +41,33 @@ pub struct Recording {
 pub struct Difference {
     /// The number of the step, as the film has it.
     pub step: u64,
+    /// Whether the difference may also lie later, beyond the steps that were recorded one by one.
+    pub or_later: bool,
 }
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "this program's code does something else than the recorded code at step {} of the film",
-            self.step
+            "this program's code does something else than the recorded code at step {} of the film{}",
+            self.step,
+            if self.or_later { " or later" } else { "" }
         )
     }
 }
 
 impl Recording {
     fn of(subject: &Subject, run: &Counterexample) -> Recording {
-        let Marks { steps, hash, .. } = Marks::of(subject, run, MAX_STEPS);
-        Recording { code: code((subject.path)()), steps, digest: format!("{hash:016x}") }
+        // A list of actions is recorded in full, because no trace hash could stand for its end.
+        let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
+        let Marks { steps, hash, left, .. } = Marks::of(subject, run, limit);
+        let whole = match (&run.course, left) {
+            (Course::Timed(config), 0) => {
+                (subject.run)(config, &run.node).ok().map(|it| format!("{:016x}", it.trace_hash))
+            }
+            _ => None,
+        };
+        Recording { code: code((subject.path)()), steps, digest: format!("{hash:016x}"), whole }
     }
 
     /// Finds the recording in the text of a replay file. Files of versions up to 0.1.0 have none.
@@ -89,7 +103,10 @@ impl Recording {
         // If only the digests differ, the two digits of the last step are equal by chance.
         let at_the_end = if is_as_long { shorter.saturating_sub(1) } else { shorter };
         let step = old.zip(new).position(|(old, new)| old != new).unwrap_or(at_the_end);
-        (self.digest != now.digest).then_some(Difference { step: step as u64 })
+        match self.digest == now.digest {
+            true => (self.whole != now.whole).then_some(Difference { step: shorter as u64, or_later: true }),
+            false => Some(Difference { step: step as u64, or_later: false }),
+        }
     }
 }
 

@@ -70,8 +70,9 @@ fn judged(run: Run) -> Sample {
         Judged::Broken(story) => Some(Violation::new(run.property, story.lines().next().unwrap_or_default())),
         _ => None,
     };
-    let is_undecided =
-        matches!(run.promise.1, Judged::Undecided(_)) || matches!(run.liveness, Liveness::TooFewLeft { .. });
+    let is_undecided = matches!(run.promise.1, Judged::Undecided(_))
+        || matches!(run.liveness, Liveness::TooFewLeft { .. })
+        || run.story.is_stopped;
     (run.story.series().clone(), run.violation.or(broken).or(late), is_undecided)
 }
 

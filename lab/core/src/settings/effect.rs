@@ -52,7 +52,7 @@ pub fn without_effect(
     given.into_iter().filter(has_no_effect).cloned().collect()
 }
 
-/// Says whether two configurations make the same run: their first 20,000 steps are equal, and so are their verdicts, their lengths
+/// Says whether two configurations make the same run: they check the same properties, their first 20,000 steps are equal, and so are their verdicts, their lengths
 /// and all their counts. The trace hashes cannot tell, because they cover the settings that nodes keep in their states.
 pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
     let marks = |(config, node): &(Config, Json), steps| {
@@ -72,6 +72,7 @@ pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)
         let ended = (subject.run)(&config, node).ok().filter(|it| !config.has_stopped(&it.counts, it.end))?;
         Some((ended.violation, ended.counts, ended.end))
     };
-    PREFIXES.into_iter().all(|steps| marks(one, steps) == marks(other, steps))
+    (subject.properties)(&one.1) == (subject.properties)(&other.1)
+        && PREFIXES.into_iter().all(|steps| marks(one, steps) == marks(other, steps))
         && ending(one).is_some_and(|end| Some(end) == ending(other))
 }

@@ -112,9 +112,10 @@ pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'stati
     names
 }
 
-/// Returns the names of the safety properties: the invariants, and the promise to clients.
+/// Returns the names of the algorithm's own properties: the invariants, the promise to clients, and convergence.
 pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
     let (mut properties, promise) = (invariant_names::<A>(config), A::promise());
     properties.extend((!promise.is_nothing()).then(|| promise.property()));
+    properties.extend(A::disagreement().map(|_| synod_simulator::CONVERGENCE));
     properties
 }

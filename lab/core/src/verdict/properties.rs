@@ -1,6 +1,6 @@
 //! Gives each property of a run a verdict of its own.
 use synod_protocol::{
-    ConfigOf, Node, Nodes, Observer, Place, Step, Violation, What,
+    ConfigOf, Effect, Node, Nodes, Observer, Place, Step, Violation, What,
     verdicts::{Verdict, Verdicts},
 };
 use synod_simulator::{CONVERGENCE, Config, Liveness, Outcome};
@@ -84,7 +84,7 @@ impl Properties {
                 Some(Judged::Kept(_)) if !end.has_answers => {
                     Verdict::NotChecked("no call was answered".into())
                 }
-                Some(Judged::Kept(_)) => Verdict::unless(ask(name)),
+                Some(Judged::Kept(_)) => Verdict::unless(ask(name).or_else(|| end.stopped.clone())),
             };
             verdicts.set(name, verdict);
         }
@@ -124,26 +124,40 @@ impl Properties {
     }
 }
 
-/// Reports a property as not checked if the settings of a node exempt it, as best-effort broadcast is exempt from convergence.
+/// Reports properties as not checked if the settings of a node exempt them, or if the event that they are about never happens.
 ///
-/// Put it beside the algorithm's own [invariants](Simulated::invariants): `Box::new((MyInvariants, Exemption::new(…)))`. It changes
+/// Put it beside the algorithm's own [invariants](Simulated::invariants): `Box::new((MyInvariants, Exemption::when(…)))`. It changes
 /// the report, and switches no check off.
-#[derive(Debug)]
-pub struct Exemption<N> {
-    property: &'static str,
-    reason: fn(&N) -> Option<&'static str>,
-    found: Option<&'static str>,
+pub struct Exemption<N: Node> {
+    properties: &'static [&'static str],
+    reason: &'static str,
+    applies: bool,
+    begins: fn(&N) -> bool,
+    ends: fn(&N::Event) -> bool,
 }
 
-impl<N> Exemption<N> {
-    /// `reason` is asked about each node that boots, and says why the property is not checked with such a node.
-    pub const fn new(property: &'static str, reason: fn(&N) -> Option<&'static str>) -> Self {
-        Exemption { property, reason, found: None }
+impl<N: Node> Exemption<N> {
+    /// Exempts the properties if `is_exempt` is true of a node that boots, as best-effort broadcast is exempt from convergence.
+    pub fn when(
+        properties: &'static [&'static str],
+        reason: &'static str,
+        is_exempt: fn(&N) -> bool,
+    ) -> Self {
+        Exemption { properties, reason, applies: false, begins: is_exempt, ends: |_| false }
+    }
+
+    /// Exempts the properties until an event gives them something to check, such as a complete snapshot.
+    pub fn until(
+        properties: &'static [&'static str],
+        reason: &'static str,
+        is_case: fn(&N::Event) -> bool,
+    ) -> Self {
+        Exemption { properties, reason, applies: true, begins: |_| false, ends: is_case }
     }
 }
 
 /// Not derived: that would ask for `N: Clone`.
-impl<N> Clone for Exemption<N> {
+impl<N: Node> Clone for Exemption<N> {
     fn clone(&self) -> Self {
         Exemption { ..*self }
     }
@@ -152,12 +166,14 @@ impl<N> Clone for Exemption<N> {
 impl<N: Node> Observer<N> for Exemption<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if let (What::Booted { .. }, Place::Node(id)) = (&step.what, step.place) {
-            self.found = self.found.or_else(|| nodes.get(id).and_then(self.reason));
+            self.applies |= nodes.get(id).is_some_and(self.begins);
         }
+        let ends = |effect: &Effect<N>| matches!(effect, Effect::Event(event) if (self.ends)(event));
+        self.applies = self.applies && !step.what.effects().iter().any(ends);
         Ok(())
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
-        self.found.filter(|_| property == self.property).map(str::to_owned)
+        (self.applies && self.properties.contains(&property)).then(|| self.reason.to_owned())
     }
 }

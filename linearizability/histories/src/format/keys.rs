@@ -76,8 +76,6 @@ struct UnreadColumn {
 pub enum Suspicion {
     /// Nothing speaks against it.
     Key,
-    /// Its values hardly repeat, so a split by it leaves nearly every read without its write.
-    Sparse,
     /// It says where, when or how an operation ran, or most operations lack it.
     Label,
 }
@@ -195,8 +193,6 @@ impl Columns {
             None
         } else if is_label {
             Some(Suspicion::Label)
-        } else if all >= LONG && 10 * distinct >= 9 * all {
-            Some(Suspicion::Sparse)
         } else {
             Some(Suspicion::Key)
         }

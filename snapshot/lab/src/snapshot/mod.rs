@@ -19,7 +19,7 @@ use synod_snapshot::{Body, Channels, Config, Marks, Pay, Request, Response, Snap
 use synod_telemetry::Narrator;
 
 use crate::{
-    Invariants, Simulated, Usual, differing,
+    Exemption, Invariants, Simulated, Usual, differing,
     film::{Captions, Described, Holds, Roles},
     summary::Summary,
 };
@@ -87,7 +87,12 @@ impl Simulated for Snapshot {
     }
 
     fn invariants() -> Box<dyn Invariants<SnapshotNode>> {
-        Box::new(Watch::<Example>::default())
+        let of_snapshots = &Watch::<Example>::PROPERTIES[1..];
+        let none_is_complete =
+            Exemption::<SnapshotNode>::until(of_snapshots, "no snapshot was completed", |event| {
+                matches!(event, synod_snapshot::SnapshotEvent::Complete { .. })
+            });
+        Box::new((Watch::<Example>::default(), none_is_complete))
     }
 
     fn properties(_: &Config<Kind>) -> &'static [&'static str] {

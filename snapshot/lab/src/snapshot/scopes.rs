@@ -1,5 +1,5 @@
 //! The model checker's scopes for snapshots.
-use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
+use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_snapshot::{Channels, Config, Marks, Pay, Request};
 
@@ -91,5 +91,10 @@ impl Watch<SnapshotNode> for Memory {
             }
         }
         self.0.step(moment.after, moment.input.is_none(), moment.effects)
+    }
+
+    fn not_checked(property: &str, search: &Search<'_>) -> Option<&'static str> {
+        (Self::ALWAYS[1..].contains(&property) && !search.reached(COMPLETE))
+            .then_some("no snapshot is ever complete")
     }
 }

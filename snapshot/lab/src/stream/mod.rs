@@ -20,7 +20,7 @@ use synod_snapshot::stream::{
 use synod_telemetry::Narrator;
 
 use crate::{
-    Invariants, Simulated, Usual,
+    Exemption, Invariants, Simulated, Usual,
     film::{Captions, Described, Holds, Roles},
     summary::Summary,
 };
@@ -78,7 +78,11 @@ impl Simulated for Stream {
     }
 
     fn invariants() -> Box<dyn Invariants<StreamNode>> {
-        Box::new(Watch::default())
+        let none_is_complete =
+            Exemption::<StreamNode>::until(&Watch::PROPERTIES[..1], "no checkpoint was completed", |event| {
+                matches!(event, StreamEvent::Complete(_))
+            });
+        Box::new((Watch::default(), none_is_complete))
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {

@@ -2,7 +2,7 @@
 //! checkpoint.
 use std::time::Duration;
 
-use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
+use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_snapshot::stream::{self, Barriers, Config, Entry, Request, Side, StreamEvent, Timer};
 
@@ -81,5 +81,12 @@ impl Watch<StreamNode> for Memory {
         let nodes: Vec<_> = moment.others().chain([(moment.node, moment.after)]).collect();
         let find = |id| nodes.iter().find(|(node, _)| *node == id).map(|(_, node)| *node);
         stream::Watch::default().step(moment.after, moment.effects, find)
+    }
+
+    fn not_checked(property: &str, search: &Search<'_>) -> Option<&'static str> {
+        match Self::ALWAYS.iter().position(|name| *name == property)? {
+            0 => (!search.reached(COMPLETE)).then_some("no checkpoint is ever complete"),
+            _ => (!search.has_settled).then_some("the stream never comes to rest"),
+        }
     }
 }

@@ -59,8 +59,9 @@ pub(crate) struct PiArgs {
 }
 
 pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
-    let mut program =
-        Program::parse(&read_model(&args.file)?).map_err(|error| mistake_in(&args.file, &error))?;
+    let text = read_model(&args.file)?;
+    refuse_unknown_agents(args, &text)?;
+    let mut program = Program::parse(&text).map_err(|error| mistake_in(&args.file, &error))?;
     let Some(name) = args.process.as_deref().or(program.main()).map(str::to_owned) else {
         let file = args.file.display();
         return Err(Failure::usage(anyhow!(
@@ -102,6 +103,21 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
         explore(&program, process, &mut watch, &mut report);
     }
     Ok(watch.finish(report, args.json))
+}
+
+/// A bare word that the file lacks would be read as an input on a new channel, but is far more likely a mistyped agent.
+fn refuse_unknown_agents(args: &PiArgs, text: &str) -> Result<(), Failure> {
+    let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let words = || text.split(|letter| !is_in_word(letter));
+    for name in [&args.process, &args.strong, &args.weak].into_iter().flatten() {
+        if name.len() > 1 && name.chars().all(is_in_word) && words().all(|word| word != name) {
+            let meant = words().find(|word| word.eq_ignore_ascii_case(name));
+            let remedy = meant
+                .map_or(format!("write '{name}.0' for an input"), |word| format!("did you mean {word}?"));
+            return Err(Failure::usage(anyhow!("{} defines no agent {name}; {remedy}", args.file.display())));
+        }
+    }
+    Ok(())
 }
 
 fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &mut Report) {

@@ -76,6 +76,7 @@ impl Report {
         let faults = self.config.faults();
         let names = || faults.iter().map(|fault| fault.name()).collect::<Vec<_>>().join(", ");
         let strikes = match &self.config.scenario {
+            Some(scenario) if scenario.name.is_empty() => "a scenario".to_owned(),
             Some(scenario) => format!("the scenario \"{}\"", scenario.name),
             None if faults.is_empty() => "no faults".to_owned(),
             None if Fault::ALL.iter().all(|fault| faults.contains(fault)) => "all faults".to_owned(),

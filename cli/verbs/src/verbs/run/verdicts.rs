@@ -3,7 +3,7 @@ use synod_lab_core::{
     promise::{History, Judged},
     protocol::verdicts::{Verdict, Verdicts},
     run::Run,
-    verdict::{LIVENESS, TERMINATION},
+    verdict::{CONFIRMED_READS, LIVENESS, TERMINATION},
 };
 use synod_simulator::CONVERGENCE;
 
@@ -44,9 +44,15 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
         (name, Judged::Kept(how)) => line(name, run.property, how),
     };
     let convergence = line("convergence", CONVERGENCE, "all nodes came to agree after the heal");
-    let invariants =
-        verdicts.only(&|name| ![LIVENESS, TERMINATION, CONVERGENCE, run.property].contains(&name));
-    [Some(of_invariants(&invariants)), liveness, convergence, promise].into_iter().flatten().collect()
+    // The lab adds the check of reads to the algorithm's invariants, and a run without reads says nothing against those.
+    let reads = line("confirmed reads", CONFIRMED_READS, "")
+        .filter(|it| it.holds.is_none() && run.violation.is_none());
+    let is_apart = |name: &str| {
+        [LIVENESS, TERMINATION, CONVERGENCE, run.property].contains(&name)
+            || name == CONFIRMED_READS && reads.is_some()
+    };
+    let invariants = of_invariants(&verdicts.only(&|name| !is_apart(name)));
+    [Some(invariants), liveness, convergence, promise, reads].into_iter().flatten().collect()
 }
 
 /// Says whether the algorithm makes no promise that a history could break.
