@@ -8,8 +8,16 @@ use crate::{
     subject::Subject,
 };
 
-/// These settings only bound a run, and need not be reached.
-const BOUNDS: [&str; 5] = ["operations", "safety", "max_steps", "liveness.operations", "liveness.within"];
+/// These settings are limits and timeouts, which a run need not reach.
+const BOUNDS: [&str; 7] = [
+    "operations",
+    "safety",
+    "max_steps",
+    "liveness.operations",
+    "liveness.within",
+    "client.try_for",
+    "client.give_up_after",
+];
 
 /// The numbers of steps that are compared one by one. Most settings show within the first number, which saves the second.
 const PREFIXES: [usize; 2] = [1_000, 20_000];
@@ -29,9 +37,9 @@ pub fn without_effect(
     configure: &Configure<'_>,
 ) -> Vec<Override> {
     let mut given: Vec<&Override> = Vec::new();
-    for setting in
-        set.iter().rev().chain(scenario.into_iter().flat_map(|scenario| scenario.knobs.iter().rev()))
-    {
+    // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
+    let of_scenario = scenario.into_iter().flat_map(|it| &it.knobs).filter(|it| !it.0.starts_with("load."));
+    for setting in of_scenario.chain(set).rev() {
         if !BOUNDS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
             given.insert(0, setting);
         }
