@@ -3,13 +3,13 @@ use crate::{
     Engine, Model, Module, Options, Report, Shelf, TlaError,
     search::{Limits, Unfinished, search},
     tlc,
-    translate::{Purpose, translate, with_a_deep_stack},
+    translate::{Purpose, Translated, translate, with_a_deep_stack},
     unvetted,
 };
 
-/// TLC keeps its states on disk, and builds large sets lazily. If it is there, it takes over after so many bindings of a name, which
-/// take some tens of seconds.
-const BINDINGS_BEFORE_TLC: u64 = 100_000_000;
+/// TLC keeps its states on disk, builds large sets lazily, and checks liveness on the way. If it is there, it takes over after so much
+/// work, which takes two to three times as long as TLC needs for a small model.
+const WORK_BEFORE_TLC: u64 = 30_000_000;
 
 /// Checks a model on a shelf.
 pub(crate) fn of_shelf(shelf: &Shelf, model: &Model, options: &Options) -> Result<Report, TlaError> {
@@ -43,20 +43,25 @@ pub(crate) fn of_module(
 
 fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result<Report, Unfinished> {
     let has_tlc = options.engine.is_none() && tlc::is_installed();
+    let progress = options.progress.map(|(after, tell)| {
+        (after, tell, module.cfg.file_name().unwrap_or_default().to_string_lossy().into())
+    });
     let limits =
-        Limits { memory: options.memory, bindings: if has_tlc { BINDINGS_BEFORE_TLC } else { u64::MAX } };
+        Limits { memory: options.memory, work: if has_tlc { WORK_BEFORE_TLC } else { u64::MAX }, progress };
     with_a_deep_stack(&module.tla, || {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let mut report = search(&model, checks_deadlock, limits)?;
-        if !model.spec.liveness_properties.is_empty()
-            && model.constraints.len() + model.action_constraints.len() > 0
-        {
-            report.warnings.push(
-                "a constraint cuts behaviours short, so a violation of liveness may go unnoticed".into(),
-            );
-        }
+        report.warnings.extend(warnings(&model));
         Ok(Report { notes: model.notes, ..report })
     })
+}
+
+/// The built-in engine has these warnings before it searches.
+pub(crate) fn warnings(model: &Translated) -> Vec<String> {
+    let is_cut = !model.spec.liveness_properties.is_empty()
+        && model.constraints.len() + model.action_constraints.len() > 0;
+    let cut = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
+    model.warnings.iter().cloned().chain(is_cut.then(|| cut.into())).collect()
 }
 
 fn hand_over(

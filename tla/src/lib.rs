@@ -49,7 +49,7 @@ pub use module::{Module, Options};
 mod pluscal;
 
 mod report;
-pub use report::{PropertyVerdict, Report, Status};
+pub use report::{Partial, PropertyVerdict, Report, Status};
 
 mod translate;
 pub use translate::Refusal;

@@ -2,9 +2,14 @@
 use std::{
     fs,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
-use crate::{Engine, PropertyVerdict, Report, TlaError, cfg, checker, pluscal, report};
+use crate::{
+    Engine, Partial, Report, Status, TlaError, Violation, cfg, checker, pluscal, report,
+    search::LIVENESS_MEMORY,
+    translate::{Purpose, translate},
+};
 
 /// A TLA+ module and the cfg to check it with.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,18 +19,21 @@ pub struct Module {
 }
 
 /// How a model is checked.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
     /// Without an engine, the built-in one checks the model. TLC takes over if that has no verdict, or if the model proves large.
     pub engine: Option<Engine>,
     /// The built-in engine stops when it estimates that its states take more bytes than this. The default is 1 GiB.
     pub memory: usize,
+    pub(crate) progress: Option<(Duration, Tell)>,
 }
+
+pub(crate) type Tell = fn(&str);
 
 impl Default for Options {
     fn default() -> Self {
-        Options { engine: None, memory: 1 << 30 }
+        Options { engine: None, memory: 1 << 30, progress: None }
     }
 }
 
@@ -38,6 +46,12 @@ impl Options {
     #[must_use]
     pub fn memory(self, bytes: usize) -> Self {
         Options { memory: bytes, ..self }
+    }
+
+    /// The built-in engine gives `tell` a line on its progress after this time, and then at growing intervals of up to a minute.
+    #[must_use]
+    pub fn progress(self, after: Duration, tell: fn(&str)) -> Self {
+        Options { progress: Some((after, tell)), ..self }
     }
 }
 
@@ -101,15 +115,35 @@ impl Module {
         self.complete(checks_deadlock, || checker::of_module(self, checks_deadlock, options))
     }
 
-    /// The verdicts after a check that ended with this error: no property was checked.
-    pub fn verdicts_after(&self, error: &TlaError) -> Vec<PropertyVerdict> {
-        let reason = match error {
-            TlaError::LimitReached { limit, distinct, .. } => {
-                format!("the search reached its {limit} limit after {distinct} states")
-            }
-            _ => "the check ended with an error".into(),
+    /// What is known after [`check`](Self::check) ended with this error.
+    pub fn known_after(&self, error: &TlaError) -> Partial {
+        self.partial(self.cfg_text().ok().and_then(|it| cfg::checks_deadlock(&it)).unwrap_or(true), error)
+    }
+
+    /// An error has no room for what the translation found, so the module is translated again.
+    pub(crate) fn partial(&self, checks_deadlock: bool, error: &TlaError) -> Partial {
+        let cfg = self.cfg_text().unwrap_or_default();
+        let open = |reason: &str| report::not_checked(report::properties(&cfg), reason);
+        let TlaError::LimitReached { limit, distinct, .. } = error else {
+            return Partial { verdicts: open("the check ended with an error"), ..Partial::default() };
         };
-        report::not_checked(&self.cfg_text().unwrap_or_default(), &reason)
+        let mut verdicts = open(&format!("the search reached its {limit} limit after {distinct} states"));
+        let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model) else {
+            return Partial { verdicts, ..Partial::default() };
+        };
+        for verdict in verdicts.iter_mut().filter(|_| *limit == LIVENESS_MEMORY) {
+            verdict.status = match &*verdict.property {
+                name if model.spec.liveness_properties.iter().any(|it| *it.name == *name) => {
+                    Status::NotChecked(format!(
+                        "all {distinct} states were searched, and only the check of liveness ran out of memory"
+                    ))
+                }
+                Violation::DEADLOCK if !checks_deadlock => Status::NotChecked(report::DEADLOCK_IS_OFF.into()),
+                _ => Status::Holds,
+            };
+        }
+        let warnings = [checker::warnings(&model), pluscal::warnings(&self.tla).unwrap_or_default()].concat();
+        Partial { verdicts, notes: model.notes, warnings }
     }
 
     /// Runs an engine, and adds to its report what does not depend on the engine.
@@ -121,6 +155,11 @@ impl Module {
         let (cfg, warnings) = (self.cfg_text()?, pluscal::warnings(&self.tla)?);
         let mut report = Report { checks_deadlock, ..run()? };
         report.judge(&cfg);
+        if report.engine == Engine::Tlc
+            && let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model)
+        {
+            report.warnings.extend(model.warnings);
+        }
         report.warnings.extend(warnings);
         Ok(report)
     }

@@ -26,6 +26,17 @@ pub struct Report {
     pub(crate) all_violated: Option<Vec<String>>,
 }
 
+/// What is known after a check that ended with an error.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Partial {
+    /// No property is checked, unless only the check of liveness reached the memory limit.
+    pub verdicts: Vec<PropertyVerdict>,
+    /// After a limit, these two have what a [`Report`] would have had.
+    pub notes: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
 /// An invariant or a property, and what is known of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -44,7 +55,7 @@ pub enum Status {
 }
 
 /// The names of what a cfg checks, each once, and then deadlock freedom.
-fn properties(cfg: &str) -> Vec<&str> {
+pub(crate) fn properties(cfg: &str) -> Vec<&str> {
     let mut names = Vec::new();
     for name in cfg::checked(cfg).map(|(_, name)| name).chain([Violation::DEADLOCK]) {
         if !names.contains(&name) {
@@ -54,10 +65,15 @@ fn properties(cfg: &str) -> Vec<&str> {
     names
 }
 
-pub(crate) fn not_checked(cfg: &str, reason: &str) -> Vec<PropertyVerdict> {
+pub(crate) const DEADLOCK_IS_OFF: &str = "CHECK_DEADLOCK is off";
+
+pub(crate) fn not_checked<'a>(
+    names: impl IntoIterator<Item = &'a str>,
+    reason: &str,
+) -> Vec<PropertyVerdict> {
     let verdict =
         |name: &str| PropertyVerdict { property: name.into(), status: Status::NotChecked(reason.into()) };
-    properties(cfg).into_iter().map(verdict).collect()
+    names.into_iter().map(verdict).collect()
 }
 
 impl Report {
@@ -77,7 +93,8 @@ impl Report {
         }
     }
 
-    /// Gives each property of the cfg its verdict, and warns of a check that can have found nothing.
+    /// Gives each property of the cfg its verdict, and warns of a check that can have found nothing. The verdicts so far are
+    /// those that the engine left open.
     pub(crate) fn judge(&mut self, cfg: &str) {
         let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {
             (Verdict::Holds, _) if self.outcome.distinct == 0 => {
@@ -102,13 +119,14 @@ impl Report {
             self.warnings.push(format!("the cfg names no INVARIANT and no PROPERTY, so {what}"));
         }
         names.extend(violated.iter().map(String::as_str).filter(|name| !properties(cfg).contains(name)));
+        let open = std::mem::take(&mut self.verdicts);
         let status = |name: &str| match &undecided {
             _ if violated.iter().any(|it| it == name) => Status::Violated,
             _ if name == Violation::DEADLOCK && !self.checks_deadlock => {
-                Status::NotChecked("CHECK_DEADLOCK is off".into())
+                Status::NotChecked(DEADLOCK_IS_OFF.into())
             }
             Some(reason) => Status::NotChecked(reason.clone()),
-            None => Status::Holds,
+            None => open.iter().find(|it| it.property == name).map_or(Status::Holds, |it| it.status.clone()),
         };
         self.verdicts = names
             .iter()

@@ -2,7 +2,7 @@
 //!
 //! The order of the checks is TLC's: a state is held to the invariants when it is first generated, and then the step to it to the
 //! properties of steps. A state outside a `CONSTRAINT` is checked too, but has no successors.
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use tla_checker::{
     ast::{Expr, SafetyProperty, Value},
@@ -11,26 +11,36 @@ use tla_checker::{
 
 use crate::{
     Engine, Moment, Outcome, Report, Verdict, Violation,
-    translate::{Fault, Place, Translated},
+    module::Tell,
+    report::not_checked,
+    translate::{Action, Fault, Place, Translated},
 };
 use compile::Compiler;
 use machine::{Code, Machine, Run, Stop};
 use relation::{Position, Relation};
 use store::{Edge, Row, Store};
 
+mod meter;
 mod machine;
 mod values;
 mod compile;
 mod collections;
 mod relation;
+mod actions;
 mod store;
 mod liveness;
 
-#[derive(Clone, Copy)]
+/// The limit that is reached when all states are known and safe, and the check of liveness does not fit.
+pub(crate) const LIVENESS_MEMORY: &str = "memory for liveness";
+
+/// The work for each variable of a successor, apart from that for the parts of a new value.
+const VARIABLE_WORK: usize = 2;
+
 pub(crate) struct Limits {
     pub(crate) memory: usize,
-    /// The number of times that a name may be bound to a value.
-    pub(crate) bindings: u64,
+    pub(crate) work: u64,
+    /// When the first line of progress is due, who gets it, and the name of the model.
+    pub(crate) progress: Option<(Duration, Tell, String)>,
 }
 
 /// Why the search has no verdict.
@@ -61,12 +71,14 @@ struct Formulas {
 }
 
 struct Search {
+    actions: Vec<Action>,
     compiler: Compiler,
     machine: Machine,
     store: Store,
     /// The edges from each state to other states. Only liveness needs them.
     edges: Vec<Vec<Edge>>,
-    has_fired: Vec<bool>,
+    /// The constraints that have excluded an initial state.
+    excluding: Vec<Arc<str>>,
     /// The state whose successors are being generated, and the successor that is being checked. They end a counterexample.
     current: Option<usize>,
     successor: Option<(Row, Option<u32>)>,
@@ -80,9 +92,11 @@ pub(crate) fn search(
     limits: Limits,
 ) -> Result<Report, Unfinished> {
     let variables = &model.spec.vars;
-    let (store, edges, has_fired, current, successor, within) = Default::default();
+    let (store, edges, excluding, current, successor, within) = Default::default();
     let (compiler, machine) = (Compiler::new(variables), Machine::new(variables.len(), limits));
-    let mut search = Search { compiler, machine, store, edges, has_fired, current, successor, within };
+    let actions = model.actions.clone();
+    let mut search =
+        Search { actions, compiler, machine, store, edges, excluding, current, successor, within };
     let mut at = &model.at;
     let violated = match search.assume(model, &mut at).transpose() {
         None => search.explore(model, checks_deadlock).transpose(),
@@ -123,7 +137,7 @@ impl Search {
     fn compile(&mut self, model: &Translated) -> Option<Formulas> {
         let (spec, compiler) = (&model.spec, &mut self.compiler);
         let init = compiler.relation(spec.init.as_ref()?, Position::Init);
-        let next = compiler.relation(spec.next.as_ref()?, Position::Alternative);
+        let next = compiler.relation(spec.next.as_ref()?, Position::Top);
         let mut check = |name: Option<&Arc<str>>, expr: &Expr| (name.cloned(), compiler.test(expr));
         let (mut of_initial_states, mut of_steps) = (Vec::new(), Vec::new());
         for property in &spec.safety_properties {
@@ -136,10 +150,10 @@ impl Search {
         }
         let invariants = spec.invariant_names.iter().zip(&spec.invariants);
         let invariants = invariants.map(|(name, it)| check(name.as_ref(), it)).collect();
-        let constraints = model.constraints.iter().map(|it| check(None, it)).collect();
-        let action_constraints = model.action_constraints.iter().map(|it| check(None, it)).collect();
+        let constraints = model.constraints.iter().map(|(name, it)| check(Some(name), it)).collect();
+        let action_constraints =
+            model.action_constraints.iter().map(|(name, it)| check(Some(name), it)).collect();
         compiler.prepare(&mut self.machine);
-        self.has_fired = vec![false; compiler.actions.len()];
         Some(Formulas {
             init,
             next,
@@ -161,13 +175,6 @@ impl Search {
             if successors.is_empty() && self.current.is_some() && checks_deadlock {
                 return Ok(Some(Violation::DEADLOCK.into()));
             }
-            // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
-            let has_properties =
-                keeps_edges || !model.spec.invariants.is_empty() || !model.spec.safety_properties.is_empty();
-            if successors.is_empty() && self.current.is_none() && has_properties {
-                let why = "no state satisfies the initial predicate, so no property can be checked";
-                return Err(Stop::Mistake(why.into()).into());
-            }
             let mut edges = Vec::new();
             for (row, action) in successors {
                 self.successor = Some((row.clone(), action));
@@ -183,34 +190,59 @@ impl Search {
                 self.take_memory(size_of::<Edge>() * (4 + edges.capacity()))?;
                 self.edges.push(edges);
             }
+            // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
+            let has_properties =
+                keeps_edges || !model.spec.invariants.is_empty() || !model.spec.safety_properties.is_empty();
+            if self.store.states.is_empty() && has_properties {
+                let why = self.exclusion().unwrap_or("no state satisfies the initial predicate".into());
+                return machine::mistake(format!("{why}, so no property can be checked"));
+            }
             let next = self.current.map_or(0, |current| current + 1);
-            if next == self.store.states.len() {
+            let states = self.store.states.len();
+            (self.machine.meter.states, self.machine.meter.open) = (states, Some(states - next));
+            if next == states {
                 return Ok(None);
             }
             (self.current, self.successor) = (Some(next), None);
         }
     }
 
+    /// Says why a model has no state, if `Init` is not the cause.
+    fn exclusion(&self) -> Option<String> {
+        let is_cause = self.store.states.is_empty() && !self.excluding.is_empty();
+        is_cause
+            .then(|| format!("the CONSTRAINT {} excludes every initial state", self.excluding.join(" or ")))
+    }
+
     /// Returns the successors of the current state, or the initial states if there is none.
     fn generate(&mut self, relation: &Relation) -> Run<Vec<(Row, Option<u32>)>> {
-        let Search { machine, store, has_fired, compiler, .. } = self;
+        let Search { machine, store, actions, compiler, .. } = self;
         let from = self.current.map(|current| store.states[current].0.clone());
         machine.forget_next();
         machine.load(false, store.values(from.as_deref().unwrap_or_default()));
         let (first, mut all) = (if from.is_some() { machine.variables } else { 0 }, Vec::new());
+        machine.target = Some(first);
         relation.run(machine, &mut |m| {
-            let mut row = Vec::with_capacity(m.variables);
+            let (mut row, mut work) = (Vec::with_capacity(m.variables), VARIABLE_WORK * m.variables);
             for (place, value) in m.slots[first..first + m.variables].iter().enumerate() {
                 row.push(match (value, &from) {
                     (Some(value), Some(from)) if store.value(from[place]) == value => from[place],
-                    (Some(value), _) => store.number_of_value(value),
+                    (Some(value), _) => {
+                        work += store::parts(value);
+                        store.number_of_value(value)
+                    }
                     (None, _) => return Err(unassigned(&compiler.variables[place], from.is_some())),
                 });
             }
-            m.actions.iter().for_each(|action| has_fired[*action] = true);
-            all.push((row.into(), m.actions.first().map(|action| *action as u32)));
+            m.actions.iter().for_each(|site| compiler.sites[*site].has_fired = true);
+            all.push((
+                row.into(),
+                actions::of_step(&m.actions, &compiler.sites, actions).map(|it| it as u32),
+            ));
+            m.meter.spend(work)?;
             m.fits(store.bytes + all.len() * (100 + 4 * m.variables))
         })?;
+        machine.target = None;
         Ok(all)
     }
 
@@ -222,10 +254,19 @@ impl Search {
         action: Option<u32>,
     ) -> Run<Result<Option<usize>, Arc<str>>> {
         let (mut number, mut violated) = (self.store.find(&row), None);
-        let is_allowed = self.step_breaks(&formulas.action_constraints, &row)?.is_none();
+        let mut outside = None;
         if number.is_none() {
             self.machine.load(false, self.store.values(&row));
-            if self.first_false(&formulas.constraints)?.is_none() && is_allowed {
+            outside = self.first_false(&formulas.constraints)?;
+        }
+        // TLC evaluates the constraints on a step only if its state is within the others.
+        let is_allowed = outside.is_none() && self.step_breaks(&formulas.action_constraints, &row)?.is_none();
+        self.excluding.extend(outside.filter(|it| self.current.is_none() && !self.excluding.contains(it)));
+        if number.is_none() {
+            if !formulas.action_constraints.is_empty() {
+                self.machine.load(false, self.store.values(&row));
+            }
+            if is_allowed {
                 number = Some(self.store.add(row.clone(), self.current.map(|current| (current, action))));
                 self.take_memory(0)?;
             }
@@ -259,12 +300,23 @@ impl Search {
 
     fn take_memory(&mut self, bytes: usize) -> Run<()> {
         self.store.bytes += bytes;
+        self.machine.taken = self.store.bytes;
         self.machine.fits(self.store.bytes)
     }
 
     /// Checks liveness when all states are known and safe.
     fn finished(&mut self, model: &Translated) -> Run<Report> {
-        let violated = if self.edges.is_empty() { Vec::new() } else { self.liveness(&model.spec)? };
+        let (mut violated, mut open) = (Vec::new(), Vec::new());
+        let result = if self.edges.is_empty() { Ok(()) } else { self.liveness(&model.spec, &mut violated) };
+        match result.map_err(|stop| *stop) {
+            Err(Stop::Limit(limit)) if !violated.is_empty() => {
+                let names = model.spec.liveness_properties.iter().map(|it| &*it.name);
+                let undecided = names.skip_while(|name| Some(*name) != self.within.as_deref());
+                open = not_checked(undecided, &format!("the check of liveness reached its {limit} limit"));
+            }
+            Err(Stop::Limit("memory")) => return Err(Stop::Limit(LIVENESS_MEMORY).into()),
+            other => other?,
+        }
         let mut report = match violated.first() {
             None => self.report(None, Vec::new()),
             Some((property, lasso)) => {
@@ -281,9 +333,10 @@ impl Search {
             }
         };
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
-        let actions = self.compiler.actions.iter().zip(&self.has_fired);
-        let never_fired = actions.filter(|((_, is_alternative), has_fired)| *is_alternative && !**has_fired);
-        report.never_fired = Some(never_fired.map(|((name, _), _)| name.to_string()).collect());
+        report.verdicts = open;
+        report.warnings.extend(self.exclusion());
+        let has_states = !self.store.states.is_empty();
+        report.never_fired = has_states.then(|| actions::never_fired(&self.compiler.sites, &self.actions));
         Ok(report)
     }
 
@@ -313,16 +366,19 @@ impl Search {
     fn moment(&self, row: &[u32], action: Option<u32>) -> Moment {
         let variable = |(name, value): (&Arc<str>, &Value)| (name.to_string(), format_value(value));
         Moment {
-            action: action.map(|number| self.compiler.actions[number as usize].0.to_string()),
+            action: action.and_then(|number| self.actions[number as usize].name.clone()),
             state: self.compiler.variables.iter().zip(self.store.values(row)).map(variable).collect(),
         }
     }
 
     /// An error is no verdict either, since TLC may have a value for the expression.
     fn unfinished(&self, stop: Stop, model: &Translated, at: &Place) -> Unfinished {
-        let action = self.machine.actions.first().map(|number| &self.compiler.actions[*number].0);
-        let name = self.within.as_ref().or(action);
-        let at = name.and_then(|name| model.places.get(name)).unwrap_or(at);
+        let action = actions::of_step(&self.machine.actions, &self.compiler.sites, &self.actions);
+        let (name, at) = match (&self.within, action.map(|number| &self.actions[number])) {
+            (Some(name), _) => (Some(name.to_string()), model.places.get(name).unwrap_or(at)),
+            (None, Some(action)) => (action.title(), &action.at),
+            (None, None) => (None, at),
+        };
         let within = name.map_or(String::new(), |name| format!("in {name}, "));
         Unfinished::Fault(match stop {
             Stop::Limit(limit) => {

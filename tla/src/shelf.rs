@@ -191,6 +191,11 @@ impl Shelf {
         self.module(model).complete(self.checks_deadlock(model), || checker::of_shelf(self, model, options))
     }
 
+    /// What is known after [`check`](Self::check) ended with this error.
+    pub fn known_after(&self, model: &Model, error: &TlaError) -> crate::Partial {
+        self.module(model).partial(self.checks_deadlock(model), error)
+    }
+
     /// Whether the check of this model looks for deadlocks.
     pub fn checks_deadlock(&self, model: &Model) -> bool {
         self.module(model).cfg_text().is_ok_and(|text| cfg::checks_deadlock(&text) == Some(true))

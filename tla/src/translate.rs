@@ -26,6 +26,8 @@ mod kinds;
 mod build;
 pub(crate) use build::{call1, call2, in_32_bits};
 mod lower;
+mod actions;
+pub(crate) use actions::{Action, is_group};
 mod sets;
 mod operators;
 mod enabled;
@@ -54,11 +56,14 @@ impl Purpose<'_> {
 pub(crate) struct Translated {
     pub(crate) spec: Spec,
     pub(crate) assumptions: Vec<(Place, Expr)>,
-    pub(crate) constraints: Vec<Expr>,
-    pub(crate) action_constraints: Vec<Expr>,
+    pub(crate) constraints: Vec<(Arc<str>, Expr)>,
+    pub(crate) action_constraints: Vec<(Arc<str>, Expr)>,
     /// What the translation left out, in sentences.
     pub(crate) notes: Vec<String>,
-    /// The places of the invariants and actions, by their names.
+    /// What is amiss with the cfg, whichever engine checks it.
+    pub(crate) warnings: Vec<String>,
+    pub(crate) actions: Vec<Action>,
+    /// The places of the definitions that the cfg names.
     pub(crate) places: BTreeMap<Arc<str>, Place>,
     /// The place of the SPECIFICATION or INIT.
     pub(crate) at: Place,
@@ -91,6 +96,8 @@ impl Translated {
             constraints: Vec::new(),
             action_constraints: Vec::new(),
             notes: Vec::new(),
+            warnings: Vec::new(),
+            actions: Vec::new(),
             places: BTreeMap::new(),
             at: at.clone(),
         }
@@ -125,6 +132,9 @@ pub(crate) fn head_of(file: &Path) -> Place {
 fn read(path: &Path) -> Result<(Arc<str>, String), Fault> {
     let at = head_of(path);
     let bytes = fs::read(path).map_err(|error| at.refuse(format!("a file that cannot be read ({error})")))?;
+    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
+        return Err(at.mistake("this file is in UTF-16, which TLC cannot read either; save it as UTF-8"));
+    }
     Ok((at.file, crate::cfg::plain(&bytes)))
 }
 

@@ -77,6 +77,33 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
     );
 }
 
+#[test]
+fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
+    let body = COUNTER.replace("% 4", "% 2000") + "\nTyped == x \\in Nat\nLive == <>(x = 1)";
+    let here = model(
+        "spec-liveness",
+        &[("M", &body)],
+        "INIT Init NEXT Next INVARIANT Typed PROPERTY Live VIEW Typed",
+    );
+    let output = synod(&here, "spec M.tla --engine tla-checker --memory 1200KB");
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    let said = "  holds        Typed, deadlock freedom\n  not checked  Live (all 2000 states were searched";
+    assert!(stdout(&output).starts_with(said) && stderr(&output).contains("note: VIEW"), "{output:?}");
+    let output = synod(&here, "spec M.tla --engine tla-checker --memory 100KB --json");
+    let document: Json = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert_eq!(document["verdicts"][0]["verdict"], "not-checked");
+    assert!(document["notes"][0].as_str().is_some_and(|note| note.starts_with("VIEW")), "{document}");
+}
+
+#[test]
+fn the_module_of_a_name_or_a_cfg_is_suggested() {
+    let here = model("spec-suggested", &[("Q", COUNTER)], "INIT Init NEXT Next");
+    for line in ["spec Q", "spec Q.cfg"] {
+        let output = synod(&here, line);
+        assert!(stderr(&output).contains("did you mean `synod spec Q.tla"), "{output:?}");
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn tlc_takes_over_a_model_that_proves_large() {
@@ -92,7 +119,11 @@ fn tlc_takes_over_a_model_that_proves_large() {
     );
     fs::write(here.join("java"), java).expect("it is written");
     fs::set_permissions(here.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
-    for line in ["spec M.tla --memory 1MB", "spec crdt --cfg large --memory 100KB"] {
+    // This model takes no memory to speak of, so only its work can end the search.
+    let slow = COUNTER.replace("Inv == x < 3", r"Inv == \A a, b \in 1..99999 : x < 4");
+    fs::write(here.join("Slow.tla"), format!("---- MODULE Slow ----\n{slow}\n====")).expect("it is written");
+    fs::write(here.join("Slow.cfg"), "INIT Init NEXT Next INVARIANT Inv").expect("it is written");
+    for line in ["spec M.tla --memory 1MB", "spec Slow.tla", "spec crdt --cfg large --memory 100KB"] {
         let output = program(&here, line).env("PATH", &here).env("TLA2TOOLS_JAR", here.join("java")).output();
         let text = stdout(&output);
         assert!(text.contains("a model this large") && text.contains("TLC checked the model"), "{output:?}");

@@ -8,7 +8,8 @@ use tla_checker::ast::{Expr, Value};
 
 use super::{
     compile::Compiler,
-    machine::{Code, Machine, Run, mismatch, undefined},
+    machine::{Code, Machine, Run, mismatch, mistake, undefined},
+    store::own_bytes,
     values::{self, Set, apply, sequence, set},
 };
 
@@ -17,6 +18,20 @@ const ELEMENT_BYTES: usize = 128;
 
 fn all<T>(codes: &[Code<T>], machine: &mut Machine) -> Run<Vec<T>> {
     codes.iter().map(|code| code(machine)).collect()
+}
+
+/// Accounts for a set of so many tuples, functions or sets of this width. The smallest B-tree is as large as one of six entries.
+fn afford_rows(rows: usize, width: usize, machine: &mut Machine) -> Run<()> {
+    machine.afford(rows.saturating_mul(ELEMENT_BYTES + 3 * width.max(6) * size_of::<Value>()))
+}
+
+fn product(sets: &[Set], make: &dyn Fn(Vec<Value>) -> Value, machine: &mut Machine) -> Run<Value> {
+    afford_rows(sets.iter().fold(1, |rows, set| set.len().saturating_mul(rows)), sets.len(), machine)?;
+    Ok(values::product(sets, make))
+}
+
+fn of_no_item<T>(operator: &str) -> Run<T> {
+    mistake(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
 }
 
 impl Compiler {
@@ -48,19 +63,23 @@ impl Compiler {
     /// The translation takes membership in a set with structure apart. What remains of that set has `Any` for its parts, and tests a shape.
     pub(super) fn membership(&mut self, element: &Expr, whole: &Expr) -> Code<bool> {
         let shape: Box<dyn Fn(&Value) -> bool> = match (element, whole) {
-            // These two are disjunctions that evaluate all their parts, as TLC may.
-            (Expr::Lit(Value::Bool(true)), Expr::SetEnum(items)) => {
-                let items = self.each(items);
+            // These two are the disjunctions and quantifiers of which TLC may evaluate all parts.
+            (Expr::Lit(Value::Bool(true)), Expr::TupleLit(items)) => {
+                let items: Vec<_> = items.iter().map(|it| self.test(it)).collect();
                 return Box::new(move |m| {
-                    items.iter().try_fold(false, |any, item| Ok(any | matches!(item(m)?, Value::Bool(true))))
+                    items
+                        .iter()
+                        .try_fold(false, |any, item| Ok(any && m.has_assigned_all() || any | item(m)?))
                 });
             }
             (Expr::Lit(sought), Expr::SetMap(name, set, body)) => {
                 let (sought, (set, slot, body)) = (sought.clone(), self.over(name, set, body));
                 return Box::new(move |m| {
-                    set(m)?
-                        .iter()
-                        .try_fold(false, |any, it| Ok(any | (m.with(slot, it.clone(), &body)? == sought)))
+                    let set = set(m)?;
+                    let may_stop = values::is_ordered(&set) && m.has_assigned_all();
+                    set.iter().try_fold(false, |any, it| {
+                        Ok(any && may_stop || any | (m.with(slot, it.clone(), &body)? == sought))
+                    })
                 });
             }
             (_, Expr::Domain(function)) if !matches!(**function, Expr::FnDef(..)) => {
@@ -111,7 +130,11 @@ impl Compiler {
             }
             Expr::SetRange(low, high) => {
                 let (low, high) = (self.number(low), self.number(high));
-                Box::new(move |m| Ok(Value::set((low(m)?..=high(m)?).map(Value::Int).collect())))
+                Box::new(move |m| {
+                    let range = low(m)?..=high(m)?;
+                    m.afford(range.size_hint().0.saturating_mul(2 * size_of::<Value>()))?;
+                    Ok(Value::set(range.map(Value::Int).collect()))
+                })
             }
             Expr::SetFilter(name, base, test) => {
                 let (base, slot, test) = self.over(name, base, test);
@@ -119,31 +142,35 @@ impl Compiler {
                     Ok(Value::set(kept(base(m)?.iter(), slot, &test, m)?.into_iter().collect()))
                 })
             }
-            Expr::SetMap(name, base, body) => {
-                let (base, slot, body) = self.over(name, base, body);
-                Box::new(move |m| {
-                    base(m)?
-                        .iter()
-                        .map(|it| m.with(slot, it.clone(), &body))
-                        .collect::<Run<_>>()
-                        .map(Value::set)
-                })
-            }
             Expr::BigUnion(sets) => self.big_union(sets),
             Expr::Union(a, b) => self.binary(a, b, |a, b| Ok(Value::Set(values::union(set(a)?, set(b)?)))),
             Expr::Intersect(a, b) => self.binary(a, b, |a, b| Ok(Value::set(&*set(a)? & &*set(b)?))),
             Expr::SetMinus(a, b) => self.binary(a, b, |a, b| Ok(Value::set(&*set(a)? - &*set(b)?))),
-            Expr::Powerset(base) => self.unary(base, |it| Ok(values::subsets(&set(it)?))),
-            Expr::FunctionSet(a, b) => self.binary(a, b, |a, b| Ok(values::functions(&set(a)?, set(b)?))),
+            Expr::Powerset(base) => {
+                let base = self.set(base);
+                Box::new(move |m| {
+                    let base = base(m)?;
+                    afford_rows(2_usize.saturating_pow(base.len() as u32), base.len() / 2, m)?;
+                    Ok(values::subsets(&base))
+                })
+            }
+            Expr::FunctionSet(keys, range) => {
+                let (keys, range) = (self.set(keys), self.set(range));
+                Box::new(move |m| {
+                    let (keys, range) = (keys(m)?, range(m)?);
+                    let function = |row: Vec<Value>| Value::func(keys.iter().cloned().zip(row).collect());
+                    product(&vec![range; keys.len()], &function, m)
+                })
+            }
             Expr::Cartesian(sets) => {
                 let sets: Vec<_> = sets.iter().map(|it| self.set(it)).collect();
-                Box::new(move |m| Ok(values::product(&all(&sets, m)?, &Value::tuple)))
+                Box::new(move |m| product(&all(&sets, m)?, &Value::tuple, m))
             }
             Expr::RecordSet(fields) => {
                 let (names, sets): (Vec<_>, Vec<_>) =
                     fields.iter().map(|(name, it)| (name.clone(), self.set(it))).unzip();
                 let record = move |row: Vec<Value>| Value::record(names.iter().cloned().zip(row).collect());
-                Box::new(move |m| Ok(values::product(&all(&sets, m)?, &record)))
+                Box::new(move |m| product(&all(&sets, m)?, &record, m))
             }
             Expr::Cardinality(a) => self.unary(a, |it| Ok(Value::Int(set(it)?.len() as i64))),
             Expr::IsFiniteSet(a) => self.unary(a, |it| set(it).map(|_| Value::Bool(true))),
@@ -163,12 +190,18 @@ impl Compiler {
             _ => self.over(&part, sets, &Expr::Var(part.clone())),
         };
         Box::new(move |m| {
-            let mut union = Set::default();
-            for element in base(m)?.iter() {
-                union = values::union(union, set(m.with(slot, element.clone(), &body)?)?);
-                m.fits(union.len() * ELEMENT_BYTES)?;
-            }
-            Ok(Value::Set(union))
+            m.building(|m| {
+                let mut union = Set::default();
+                for element in base(m)?.iter() {
+                    let (part, before) = (set(m.with(slot, element.clone(), &body)?)?, union.len());
+                    let new =
+                        if Arc::strong_count(&part) == 1 { part.iter().map(own_bytes).sum() } else { 0 };
+                    let each = ELEMENT_BYTES + new / part.len().max(1);
+                    union = values::union(union, part);
+                    m.hold((union.len() - before) * each)?;
+                }
+                Ok(Value::Set(union))
+            })
         })
     }
 
@@ -177,14 +210,15 @@ impl Compiler {
             Expr::FnDef(name, keys, body) => {
                 let (keys, slot, body) = self.over(name, keys, body);
                 Box::new(move |m| {
-                    let (mut pairs, before) = (BTreeMap::new(), m.pairs);
-                    for key in keys(m)?.iter() {
-                        pairs.insert(key.clone(), m.with(slot, key.clone(), &body)?);
-                        // The functions within this one count, too.
-                        m.pairs += 1;
-                        m.fits((m.pairs - before) * ELEMENT_BYTES)?;
-                    }
-                    Ok(Value::func(pairs))
+                    m.building(|m| {
+                        let mut pairs = BTreeMap::new();
+                        for key in keys(m)?.iter() {
+                            let value = m.with(slot, key.clone(), &body)?;
+                            m.hold(ELEMENT_BYTES + own_bytes(&value))?;
+                            pairs.insert(key.clone(), value);
+                        }
+                        Ok(Value::func(pairs))
+                    })
                 })
             }
             Expr::FnApp(function, key) => match &**function {
@@ -193,7 +227,7 @@ impl Compiler {
                     let (key, (keys, slot, body)) = (self.value(key), self.over(name, keys, body));
                     Box::new(move |m| match (key(m)?, keys(m)?) {
                         (key, keys) if keys.contains(&key) => m.with(slot, key, &body),
-                        (key, _) => mismatch("in the domain of the function", &key),
+                        (key, _) => values::no_key(&key, "the function", false),
                     })
                 }
                 _ => self.binary(function, key, |function, key| apply(&function, &key).cloned()),
@@ -247,17 +281,24 @@ impl Compiler {
                 Box::new(move |m| all(&items, m).map(Value::tuple))
             }
             Expr::Len(a) => self.unary(a, |it| Ok(Value::Int(sequence(it)?.len() as i64))),
-            Expr::Head(a) => self.unary(a, |it| {
-                sequence(it)?.first().cloned().map_or_else(|| undefined("the Head of <<>>".into()), Ok)
-            }),
+            Expr::Head(a) => {
+                self.unary(a, |it| sequence(it)?.first().cloned().map_or_else(|| of_no_item("Head"), Ok))
+            }
             Expr::Tail(a) => self.unary(a, |it| match sequence(it)?.get(1..) {
                 Some(tail) => Ok(Value::tuple(tail.to_vec())),
-                None => undefined("the Tail of <<>>".into()),
+                None => of_no_item("Tail"),
             }),
             Expr::Append(a, b) => {
                 self.binary(a, b, |a, b| Ok(Value::tuple([&sequence(a)?[..], &[b]].concat())))
             }
-            Expr::Concat(a, b) => self.binary(a, b, values::concatenate),
+            Expr::Concat(a, b) => {
+                let (a, b) = (self.value(a), self.value(b));
+                Box::new(move |m| {
+                    let whole = values::concatenate(a(m)?, b(m)?)?;
+                    // A recursion can double a sequence in each call.
+                    m.afford(2 * own_bytes(&whole)).map(|()| whole)
+                })
+            }
             Expr::SubSeq(items, first, last) => {
                 let (items, first, last) = (self.value(items), self.number(first), self.number(last));
                 Box::new(move |m| values::subsequence(&sequence(items(m)?)?, first(m)?, last(m)?))

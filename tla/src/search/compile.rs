@@ -15,15 +15,17 @@ use tla_checker::{
 };
 
 use super::{
-    machine::{Code, Machine, Run, Stop, mismatch, undefined},
+    actions::Site,
+    machine::{Code, Machine, Run, Stop, mismatch, mistake, undefined},
     values,
 };
 use crate::translate::{Fault, in_32_bits};
 
 pub(super) struct Compiler {
     pub(super) variables: Vec<Arc<str>>,
-    /// The names of the labelled actions, each with whether it is an alternative of the next-state relation.
-    pub(super) actions: Vec<(Arc<str>, bool)>,
+    pub(super) sites: Vec<Site>,
+    /// The innermost site around the current expression.
+    pub(super) site: Option<usize>,
     /// The slots of all primed names.
     pub(super) primed: Vec<usize>,
     slots: BTreeMap<Arc<str>, usize>,
@@ -44,10 +46,10 @@ struct Operator {
 
 impl Compiler {
     pub(super) fn new(variables: &[Arc<str>]) -> Compiler {
-        let (actions, primed, slots, free, operators) = Default::default();
+        let (sites, site, primed, slots, free, operators) = Default::default();
         let (variables, is_exact, is_message) = (variables.to_vec(), true, false);
         let mut compiler =
-            Compiler { variables, actions, primed, slots, free, operators, is_exact, is_message };
+            Compiler { variables, sites, site, primed, slots, free, operators, is_exact, is_message };
         for name in compiler.variables.clone() {
             compiler.slot(&name);
         }
@@ -272,7 +274,9 @@ impl Compiler {
         self.free.push(slot);
         Box::new(move |m| match &m.slots[slot] {
             Some(value) => Ok(value.clone()),
-            None => undefined(format!("{name} is read before it has a value")),
+            None => mistake(format!(
+                "{name} is read before it has a value; an earlier conjunct must have `{name} = …`"
+            )),
         })
     }
 
@@ -287,7 +291,10 @@ impl Compiler {
         Box::new(move |m| {
             let (a, b) = (a(m)?, b(m)?);
             of(a, b).map_or_else(
-                || undefined(format!("{a} {sign} {b} is undefined or an overflow")),
+                || match (sign, b) {
+                    (r"\div", 0) => mistake(format!(r"{a} \div 0 is undefined; guard it with `… # 0`")),
+                    _ => undefined(format!("{a} {sign} {b} is undefined or an overflow")),
+                },
                 |it| Ok(Value::Int(it)),
             )
         })

@@ -2,7 +2,11 @@
 //!
 //! That crate sees a graph whose only variable is the number of the state. Each predicate and action of a formula is evaluated here, and
 //! handed over as a table. So one evaluator gives all values, and `ENABLED` has the meaning that the translation gave it.
-use std::{cell::Cell, iter, sync::Arc};
+use std::{
+    cell::{Cell, RefCell},
+    iter,
+    sync::Arc,
+};
 
 use tla_checker::{
     ast::{Env, Expr, FairnessConstraint, Spec, State, Value},
@@ -25,6 +29,9 @@ const STATE: &str = "state";
 /// Estimates for a node and an edge of the graph, and of its product with a tableau.
 const NODE_BYTES: usize = 250;
 const EDGE_BYTES: usize = 100;
+
+/// The work for a node or an edge of the graph, and of its product with a tableau.
+const ELEMENT_WORK: usize = 20;
 
 /// The search for a cycle asks whether to go on after so many nodes of the product.
 const NODES_PER_POLL: usize = 4096;
@@ -54,17 +61,19 @@ fn conjuncts(formula: Expr) -> Vec<Expr> {
 }
 
 impl Search {
-    /// Returns each violated property, with a behaviour that violates it.
-    pub(super) fn liveness(&mut self, spec: &Spec) -> Run<Vec<(Arc<str>, LassoIndices)>> {
+    /// Adds each violated property with a behaviour that violates it, so that a later limit does not lose it.
+    pub(super) fn liveness(&mut self, spec: &Spec, violated: &mut Vec<(Arc<str>, LassoIndices)>) -> Run<()> {
+        self.machine.meter.open = None;
         let (states, edges) = (self.edges.len(), self.edges.iter().map(Vec::len).sum::<usize>());
         let graph_bytes = states * NODE_BYTES + edges * EDGE_BYTES;
         self.take_memory(graph_bytes)?;
+        let graph_work = (states + edges) * ELEMENT_WORK;
+        self.machine.meter.spend(graph_work * (1 + spec.fairness.len() + spec.quantified_fairness.len()))?;
         let (graph, vars) = (self.graph(), [STATE.into()]);
         let (constants, defs) = (&Env::new(), &Definitions::new());
         let fairness = self.fairness(spec)?;
         let context = FairnessContext { excluded: &[], vars: &vars, constants, defs, next: None };
         let table = FairnessTable::build(&graph, &fairness, &context).map_err(failed)?;
-        let mut violated: Vec<(Arc<str>, _)> = Vec::new();
         for property in &spec.liveness_properties {
             self.within = Some(property.name.clone());
             let before = self.store.bytes;
@@ -76,10 +85,15 @@ impl Search {
                 let mut builder = Builder { atoms: &mut atoms, defs, domain: &mut |_| Ok(Vec::new()) };
                 let negation = builder.build(&conjunct, false).or_else(undefined)?;
                 let negation = ltl_check::compile(&Ltl::And(vec![negation]), &atoms).or_else(undefined)?;
-                let bytes = Cell::new(self.store.bytes);
+                let (bytes, stop) = (Cell::new(self.store.bytes), Cell::new(Ok(())));
+                let machine = RefCell::new(&mut self.machine);
                 let is_full = || {
                     bytes.set(bytes.get() + NODES_PER_POLL * (graph_bytes / states));
-                    self.machine.fits(bytes.get()).is_err()
+                    let mut machine = machine.borrow_mut();
+                    let result = machine
+                        .fits(bytes.get())
+                        .and(machine.meter.spend(NODES_PER_POLL * graph_work / states));
+                    result.map_err(|why| stop.set(Err(why))).is_err()
                 };
                 let model = Model { vars: &vars, constants, defs };
                 match ltl_check::find_behavior(&graph, &table, &negation, &atoms, &model, &is_full)
@@ -87,12 +101,14 @@ impl Search {
                 {
                     ltl_check::Search::Clean => {}
                     ltl_check::Search::Violation(lasso, _) => violated.push((property.name.clone(), lasso)),
-                    ltl_check::Search::OutOfTime => return Err(Stop::Limit("memory").into()),
+                    ltl_check::Search::OutOfTime => {
+                        return stop.into_inner().and(Err(Stop::Limit("memory").into()));
+                    }
                 }
             }
             self.store.bytes = before;
         }
-        Ok(violated)
+        Ok(())
     }
 
     fn graph(&self) -> StateGraph {

@@ -1,7 +1,7 @@
 //! The memory that compiled formulas run on, and the reasons why they stop.
 use tla_checker::{ast::Value, checker::format_value};
 
-use super::Limits;
+use super::{Limits, meter::Meter};
 use crate::translate::Fault;
 
 /// Why a formula has no value, or the search ends early.
@@ -32,12 +32,20 @@ pub(super) fn undefined<T>(why: String) -> Run<T> {
 }
 
 #[cold]
+pub(super) fn mistake<T>(why: String) -> Run<T> {
+    Err(Stop::Mistake(why).into())
+}
+
+#[cold]
 pub(super) fn mismatch<T>(expected: &str, found: &Value) -> Run<T> {
     undefined(format!("{} is not {expected}", format_value(found)))
 }
 
 /// A report shows so many different values of `Print` and `PrintT`.
 const MOST_PRINTED: usize = 100;
+
+/// To fill so many bytes with values takes about as long as to bind a name.
+const BYTES_PER_WORK: usize = 64;
 
 pub(super) struct Machine {
     /// The variables, then their next values, then all bound names.
@@ -46,17 +54,24 @@ pub(super) struct Machine {
     /// The actions that enclose the conjuncts so far, the outermost first.
     pub(super) actions: Vec<usize>,
     pub(super) printed: Vec<String>,
-    pub(super) limits: Limits,
-    /// The number of pairs that have been put into functions.
-    pub(super) pairs: usize,
-    /// The number of values that names were bound to. It measures time in a way that is the same in each run.
-    bindings: u64,
+    pub(super) meter: Meter,
+    /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never takes it for complete.
+    pub(super) target: Option<usize>,
+    memory: usize,
+    /// The bytes of the states so far, and of the unfinished values of the formula that is being evaluated.
+    pub(super) taken: usize,
 }
 
 impl Machine {
     pub(super) fn new(variables: usize, limits: Limits) -> Machine {
         let (slots, actions, printed) = Default::default();
-        Machine { slots, variables, actions, printed, limits, pairs: 0, bindings: 0 }
+        let (memory, meter) = (limits.memory, Meter::new(limits));
+        Machine { slots, variables, actions, printed, meter, target: None, memory, taken: 0 }
+    }
+
+    /// TLC branches at each disjunct while a variable has no value. After that it evaluates formulas, and stops at a true disjunct.
+    pub(super) fn has_assigned_all(&self) -> bool {
+        self.target.is_some_and(|first| self.slots[first..first + self.variables].iter().all(Option::is_some))
     }
 
     /// Runs `body` with a slot set to this value. The old value comes back, because a recursion binds the same slot again.
@@ -67,10 +82,7 @@ impl Machine {
         value: Value,
         body: impl FnOnce(&mut Self) -> Run<T>,
     ) -> Run<T> {
-        self.bindings += 1;
-        if self.bindings > self.limits.bindings {
-            return Err(Stop::Limit("work").into());
-        }
+        self.meter.spend(1)?;
         let old = self.slots[slot].replace(value);
         let result = body(self);
         self.slots[slot] = old;
@@ -78,7 +90,27 @@ impl Machine {
     }
 
     pub(super) fn fits(&self, bytes: usize) -> Run<()> {
-        if bytes > self.limits.memory { Err(Stop::Limit("memory").into()) } else { Ok(()) }
+        if bytes > self.memory { Err(Stop::Limit("memory").into()) } else { Ok(()) }
+    }
+
+    /// Accounts for a value before it is built.
+    pub(super) fn afford(&mut self, bytes: usize) -> Run<()> {
+        self.fits(self.taken.saturating_add(bytes))?;
+        self.meter.spend(bytes / BYTES_PER_WORK)
+    }
+
+    /// Accounts for a part of a value that `building` is putting together.
+    pub(super) fn hold(&mut self, bytes: usize) -> Run<()> {
+        self.taken += bytes;
+        self.fits(self.taken)
+    }
+
+    /// Afterwards the value counts as a part of the next larger one, if that keeps it.
+    pub(super) fn building(&mut self, build: impl FnOnce(&mut Self) -> Run<Value>) -> Run<Value> {
+        let before = self.taken;
+        let result = build(self);
+        self.taken = before;
+        result
     }
 
     /// Sets the variables, or with `is_next` their next values.

@@ -1,16 +1,18 @@
 //! Generates the states that satisfy `Init`, or the steps that satisfy an action.
 //!
 //! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
-//! is a branch.
-use std::{collections::btree_set, sync::Arc};
+//! is a branch until all variables have a value.
+use std::collections::btree_set;
 
 use tla_checker::ast::{Expr, Value};
 
 use super::{
+    actions::Site,
     compile::{Compiler, first_true},
-    machine::{Code, Machine, Run, Stop},
-    values::Set,
+    machine::{Code, Machine, Run, Stop, undefined},
+    values::{Set, is_ordered},
 };
+use crate::translate::is_group;
 
 pub(super) enum Relation {
     Test(Code<bool>),
@@ -33,7 +35,9 @@ type Then<'a> = &'a mut dyn FnMut(&mut Machine) -> Run<()>;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Position {
     Init,
-    /// The next-state relation itself, or one of the alternatives of a disjunction in it.
+    /// The next-state relation itself, or an alternative that only disjunctions, `\E` and definitions enclose.
+    Top,
+    /// Any other alternative.
     Alternative,
     Conjunct,
     Enabled,
@@ -47,7 +51,9 @@ impl Position {
 
 impl Compiler {
     pub(super) fn relation(&mut self, expr: &Expr, at: Position) -> Relation {
-        let alternative = at.becomes(Position::Alternative);
+        let alternative = if at == Position::Top { at } else { at.becomes(Position::Alternative) };
+        let ends_top = matches!(expr, Expr::Forall(..) | Expr::If(..) | Expr::Case(_));
+        let at = if at == Position::Top && ends_top { Position::Alternative } else { at };
         let relation = match expr {
             Expr::And(one, other) => {
                 let at = at.becomes(Position::Conjunct);
@@ -77,10 +83,8 @@ impl Compiler {
                     arms.iter().map(|(guard, it)| (self.test(guard), self.relation(it, at))).collect(),
                 );
             }
-            Expr::LabeledAction(name, body) if at != Position::Enabled => {
-                let body = self.relation(body, at.becomes(Position::Conjunct));
-                let number = self.action(name, at == Position::Alternative && body.assigns());
-                return Relation::Action(number, body.into());
+            Expr::LabeledAction(label, body) if at != Position::Enabled => {
+                return self.action(label, body, at);
             }
             Expr::LabeledAction(_, body) => return self.relation(body, at),
             Expr::Eq(left, right) | Expr::In(left, right) => {
@@ -101,13 +105,20 @@ impl Compiler {
         if relation.assigns() { relation } else { Relation::Guard(relation.into()) }
     }
 
-    fn action(&mut self, name: &Arc<str>, is_alternative: bool) -> usize {
-        let number = self.actions.iter().position(|(other, _)| other == name).unwrap_or(self.actions.len());
-        if number == self.actions.len() {
-            self.actions.push((name.clone(), false));
-        }
-        self.actions[number].1 |= is_alternative;
-        number
+    fn action(&mut self, label: &str, body: &Expr, at: Position) -> Relation {
+        let (number, parent) = (self.sites.len(), self.site);
+        self.sites.push(Site {
+            action: label.parse().expect("the label of an action is its number"),
+            parent,
+            is_top: at == Position::Top,
+            is_alternative: at != Position::Conjunct && !is_group(body),
+            assigns: false,
+            has_fired: false,
+        });
+        self.site = Some(number);
+        let body = self.relation(body, at);
+        (self.site, self.sites[number].assigns) = (parent, body.assigns());
+        Relation::Action(number, body.into())
     }
 
     /// `ENABLED` binds all primed names anew, also within an action that has assigned some.
@@ -115,7 +126,9 @@ impl Compiler {
         let (action, primed) = (self.relation(action, Position::Enabled), self.primed.clone());
         Box::new(move |m| {
             let outer: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
+            let target = m.target.take();
             let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
+            m.target = target;
             primed.iter().zip(outer).for_each(|(slot, value)| m.slots[*slot] = value);
             match result {
                 Err(stop) if matches!(*stop, Stop::Enabled) => Ok(true),
@@ -140,6 +153,7 @@ impl Relation {
 
     /// After an error, the machine still has the actions that it was in.
     pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> Run<()> {
+        m.meter.spend(1)?;
         let mut only_if = |holds: bool, m: &mut Machine| if holds { then(m) } else { Ok(()) };
         match self {
             Relation::Test(test) => only_if(test(m)?, m),
@@ -160,9 +174,12 @@ impl Relation {
                 (set, None) => set.iter().try_for_each(|it| m.with(*slot, it.clone(), &mut *then)),
             },
             Relation::And(parts) => conjunction(parts, m, then),
-            Relation::Or(parts) => parts.iter().try_for_each(|part| part.run(m, then)),
+            Relation::Or(parts) => branches(parts, true, m, then, |part, m, then| part.run(m, then)),
             Relation::Exists(slot, set, body) => {
-                set(m)?.iter().try_for_each(|it| m.with(*slot, it.clone(), |m| body.run(m, then)))
+                let set = set(m)?;
+                branches(&*set, is_ordered(&set), m, then, |it, m, then| {
+                    m.with(*slot, it.clone(), |m| body.run(m, then))
+                })
             }
             Relation::Forall(slot, set, body) => for_all(*slot, set(m)?.iter(), body, m, then),
             Relation::Case(arms) => first_true(arms, m)?.run(m, then),
@@ -174,6 +191,41 @@ impl Relation {
             }
         }
     }
+}
+
+/// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
+/// step too, but what they print and their errors do not count. `is_ordered` says whether TLC takes the branches in the same order.
+fn branches<T>(
+    all: impl IntoIterator<Item = T>,
+    is_ordered: bool,
+    m: &mut Machine,
+    then: Then<'_>,
+    run: impl Fn(T, &mut Machine, Then<'_>) -> Run<()>,
+) -> Run<()> {
+    if !m.has_assigned_all() {
+        return all.into_iter().try_for_each(|branch| run(branch, m, then));
+    }
+    let mut holds = false;
+    for branch in all {
+        let (is_skipped, depth, printed, mut fails_later) =
+            (holds && is_ordered, m.actions.len(), m.printed.len(), false);
+        let result = run(branch, m, &mut |m| {
+            holds = true;
+            then(m).inspect_err(|_| fails_later = true)
+        });
+        match result.map_err(|stop| *stop) {
+            Err(stop) if fails_later || matches!(stop, Stop::Limit(_)) => return Err(stop.into()),
+            _ if is_skipped => {
+                m.actions.truncate(depth);
+                m.printed.truncate(printed);
+            }
+            Err(Stop::Assertion(_)) if !is_ordered => {
+                return undefined("an Assert that fails where TLC may not evaluate it".into());
+            }
+            other => other?,
+        }
+    }
+    Ok(())
 }
 
 fn conjunction(parts: &[Relation], m: &mut Machine, then: Then<'_>) -> Run<()> {

@@ -64,30 +64,54 @@ impl Store {
     }
 
     fn count(&mut self, value: &Value) {
-        // A node of a B-tree has room for eleven entries, and about six are used in a large tree.
-        let tree = |entries: usize, entry: usize| {
-            (if entries <= 11 { entries.min(1) } else { entries / 5 }) * (11 * entry + 32)
-        };
-        let (address, bytes) = match value {
-            Value::Bool(_) | Value::Int(_) | Value::IntSet(_) | Value::Model(_) => return,
-            Value::Str(text) => (text.as_ptr().addr(), text.len()),
-            Value::Tuple(items) => (Arc::as_ptr(items).addr(), items.capacity() * size_of::<Value>()),
-            Value::Set(elements) => (Arc::as_ptr(elements).addr(), tree(elements.len(), size_of::<Value>())),
-            Value::Fn(pairs) => (Arc::as_ptr(pairs).addr(), tree(pairs.len(), size_of::<(Value, Value)>())),
-            Value::Record(fields) => {
-                (Arc::as_ptr(fields).addr(), tree(fields.len(), size_of::<(Arc<str>, Value)>()))
-            }
-        };
+        let Some((address, _, bytes)) = allocation(value) else { return };
         if !self.counted.insert(address) {
             return;
         }
         self.bytes += ALLOCATION_BYTES + bytes;
-        match value {
-            Value::Tuple(items) => items.iter().for_each(|it| self.count(it)),
-            Value::Set(elements) => elements.iter().for_each(|it| self.count(it)),
-            Value::Fn(pairs) => pairs.iter().flat_map(|(key, it)| [key, it]).for_each(|it| self.count(it)),
-            Value::Record(fields) => fields.values().for_each(|it| self.count(it)),
-            _ => {}
-        }
+        each_part(value, &mut |part| self.count(part));
     }
+}
+
+/// The address of what a value points to, the number of its owners, and its bytes.
+fn allocation(value: &Value) -> Option<(usize, usize, usize)> {
+    fn of<T: ?Sized>(it: &Arc<T>, bytes: usize) -> Option<(usize, usize, usize)> {
+        Some((Arc::as_ptr(it).addr(), Arc::strong_count(it), bytes))
+    }
+    // A node of a B-tree has room for eleven entries, and about six are used in a large tree.
+    let tree = |entries: usize, entry: usize| {
+        (if entries <= 11 { entries.min(1) } else { entries / 5 }) * (11 * entry + 32)
+    };
+    match value {
+        Value::Bool(_) | Value::Int(_) | Value::IntSet(_) | Value::Model(_) => None,
+        Value::Str(text) => of(text, text.len()),
+        Value::Tuple(items) => of(items, items.capacity() * size_of::<Value>()),
+        Value::Set(elements) => of(elements, tree(elements.len(), size_of::<Value>())),
+        Value::Fn(pairs) => of(pairs, tree(pairs.len(), size_of::<(Value, Value)>())),
+        Value::Record(fields) => of(fields, tree(fields.len(), size_of::<(Arc<str>, Value)>())),
+    }
+}
+
+fn each_part(value: &Value, visit: &mut impl FnMut(&Value)) {
+    match value {
+        Value::Tuple(items) => items.iter().for_each(visit),
+        Value::Set(elements) => elements.iter().for_each(visit),
+        Value::Fn(pairs) => pairs.iter().flat_map(|(key, it)| [key, it]).for_each(visit),
+        Value::Record(fields) => fields.values().for_each(visit),
+        _ => {}
+    }
+}
+
+/// The bytes that this value shares with no other. So they are new, if it was just computed.
+pub(super) fn own_bytes(value: &Value) -> usize {
+    let Some((_, 1, mut bytes)) = allocation(value) else { return 0 };
+    each_part(value, &mut |part| bytes += own_bytes(part));
+    bytes + ALLOCATION_BYTES
+}
+
+/// The time to copy, hash or compare a value grows with this number.
+pub(super) fn parts(value: &Value) -> usize {
+    let mut count = 1;
+    each_part(value, &mut |part| count += parts(part));
+    count
 }

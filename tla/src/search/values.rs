@@ -1,13 +1,9 @@
 //! The operators on values that need more than a line.
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    mem,
-    sync::Arc,
-};
+use std::{collections::BTreeSet, mem, sync::Arc};
 
 use tla_checker::{ast::Value, checker::format_value};
 
-use super::machine::{Run, Stop, mismatch, undefined};
+use super::machine::{Run, mismatch, mistake, undefined};
 use crate::translate::did_you_mean;
 
 pub(super) type Set = Arc<BTreeSet<Value>>;
@@ -24,6 +20,11 @@ pub(super) fn sequence(value: Value) -> Run<Arc<Vec<Value>>> {
         Value::Tuple(items) => Ok(items),
         other => mismatch("a sequence", &other),
     }
+}
+
+/// Both engines enumerate only numbers in the same order.
+pub(super) fn is_ordered(set: &Set) -> bool {
+    set.len() < 2 || matches!((set.first(), set.last()), (Some(Value::Int(_)), Some(Value::Int(_))))
 }
 
 pub(super) fn contains(set: &Value, element: &Value) -> Run<bool> {
@@ -76,23 +77,31 @@ fn outside<T>(function: &Value, key: &Value) -> Run<T> {
         _ => String::new(),
     };
     match key {
-        Value::Str(name) if !hint.is_empty() => {
-            Err(Stop::Mistake(format!("{whole} has no field `{name}`{hint}")).into())
-        }
-        _ => undefined(format!("{} is not in the domain of {whole}", format_value(key))),
+        Value::Str(name) if !hint.is_empty() => mistake(format!("{whole} has no field `{name}`{hint}")),
+        _ if !function.is_function() => mismatch("a function", function),
+        _ => no_key(key, &whole, matches!((function, key), (Value::Tuple(_), Value::Int(0)))),
     }
+}
+
+pub(super) fn no_key<T>(key: &Value, function: &str, is_index_0: bool) -> Run<T> {
+    let remedy =
+        if is_index_0 { "the first item has the index 1" } else { r"guard it with `… \in DOMAIN …`" };
+    mistake(format!("{} is not in the domain of {function}; {remedy}", format_value(key)))
 }
 
 /// The part of a function that an `EXCEPT` changes. It copies what it shares with other values.
 pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> Run<&'a mut Value> {
-    apply(function, key)?;
+    // TLC only warns of this, so it is no plain mistake.
+    if get(function, key).is_none() {
+        return undefined(format!("an EXCEPT of the key {}, which is not in the domain", format_value(key)));
+    }
     let found = match (function, key) {
         (Value::Fn(pairs), _) => Arc::make_mut(pairs).get_mut(key),
         (Value::Record(fields), Value::Str(name)) => Arc::make_mut(fields).get_mut(name),
         (Value::Tuple(items), Value::Int(place)) => Arc::make_mut(items).get_mut(*place as usize - 1),
         _ => None,
     };
-    Ok(found.expect("`apply` found the key"))
+    Ok(found.expect("`get` found the key"))
 }
 
 pub(super) fn merge(one: Value, other: Value) -> Run<Value> {
@@ -113,7 +122,7 @@ pub(super) fn subsequence(items: &[Value], first: i64, last: i64) -> Run<Value> 
     match items.get((first - 1) as usize..last as usize) {
         _ if first > last => Ok(Value::tuple(Vec::new())),
         Some(part) => Ok(Value::tuple(part.to_vec())),
-        None => undefined(format!("a sequence of {} items has no part {first}..{last}", items.len())),
+        None => mistake(format!("SubSeq is applied to {first}..{last}; keep that within 1..{}", items.len())),
     }
 }
 
@@ -125,11 +134,6 @@ pub(super) fn product(sets: &[Set], make: &dyn Fn(Vec<Value>) -> Value) -> Value
         rows = rows.iter().flat_map(|row| set.iter().map(move |last| longer(row, last))).collect();
     }
     Value::set(rows.into_iter().map(make).collect())
-}
-
-pub(super) fn functions(keys: &Set, values: Set) -> Value {
-    let function = |row: Vec<Value>| Value::func(keys.iter().cloned().zip(row).collect::<BTreeMap<_, _>>());
-    product(&vec![values; keys.len()], &function)
 }
 
 pub(super) fn subsets(base: &Set) -> Value {

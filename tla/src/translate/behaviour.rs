@@ -47,14 +47,21 @@ pub(super) fn translate(
         _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     for node in &config.invariants {
-        model.spec.invariants.push(lowering.up_to(Level::State, node, cx)?);
+        let (name, invariant) = (name_of(node), lowering.up_to(Level::State, node, cx));
+        let level = lowering.names.lookup(scope, name).map(|it| lowering.names.entries[it].leveled.level);
+        if invariant.is_err() && level == Some(Level::Temporal) {
+            return Err(node.at.mistake(format!(
+                "{name} is a temporal formula, and no invariant; write `PROPERTY {name}`"
+            )));
+        }
+        model.spec.invariants.push(invariant?);
         model.spec.invariant_names.push(Some(name_of(node).into()));
     }
     for node in &config.constraints {
-        model.constraints.push(lowering.up_to(Level::State, node, cx)?);
+        model.constraints.push((name_of(node).into(), lowering.up_to(Level::State, node, cx)?));
     }
     for node in &config.action_constraints {
-        model.action_constraints.push(lowering.up_to(Level::Action, node, cx)?);
+        model.action_constraints.push((name_of(node).into(), lowering.up_to(Level::Action, node, cx)?));
     }
     for (section, node) in &config.ignored {
         lowering.names.find(&node.at, scope, name_of(node))?;
@@ -67,6 +74,12 @@ pub(super) fn translate(
         let formula = lowering.formula(node, cx)?;
         if !is_property(&formula) {
             return Err(node.at.refuse(format!("the shape of the property {}", name_of(node))));
+        }
+        if !is_temporal(&formula) {
+            model.warnings.push(format!(
+                "the PROPERTY {0} has no temporal operator, so only the initial states are checked; for all states, write `INVARIANT {0}`",
+                name_of(node)
+            ));
         }
         add_property(&mut model.spec, name_of(node).into(), formula);
     }
@@ -87,8 +100,15 @@ pub(super) fn translate(
             .notes
             .push(format!("the model does not use these definitions, and they were not read: {skipped}"));
     }
-    model.places = std::mem::take(&mut lowering.actions);
-    let checked = || config.invariants.iter().chain(&config.properties);
+    model.actions = std::mem::take(&mut lowering.actions);
+    let checked = || {
+        config
+            .invariants
+            .iter()
+            .chain(&config.properties)
+            .chain(&config.constraints)
+            .chain(&config.action_constraints)
+    };
     for node in checked().chain(&config.init).chain(&config.specification) {
         let entry = lowering.names.find(&node.at, scope, name_of(node))?;
         if let Meaning::Defined { definition, .. } = lowering.names.entries[entry].meaning {

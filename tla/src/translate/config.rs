@@ -46,6 +46,11 @@ impl Config {
             parser.next += 1;
             let mut names = Vec::new();
             while !parser.is(END) && !SECTIONS.contains(&&*parser.ahead(0).text) {
+                if parser.is(",") {
+                    return Err(parser.place().mistake(format!(
+                        "the entries of {section} are separated by spaces; remove the `,`"
+                    )));
+                }
                 let (at, name) = (parser.place(), parser.name()?);
                 if section != "CONSTANT" {
                     names.push(Node { at, form: Form::Call(vec![name], Vec::new()) });
@@ -61,7 +66,16 @@ impl Config {
                         return Err(at.refuse("a value for an operator with these arguments"));
                     }
                     parser.expect("=").map_err(|fault| no_section(&at, &name).unwrap_or(fault))?;
-                    config.constants.push((at, name, Replacement::Value(value(&mut parser)?)));
+                    let value =
+                        if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
+                    let goes_on = parser.ahead(0).sort == Sort::Sign && !parser.is(",") && !parser.is(END);
+                    let Some(value) = value.filter(|_| !goes_on) else {
+                        return Err(at.mistake(format!(
+                            "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
+                             `MC{name} == …` in the module and write `{name} <- MC{name}`"
+                        )));
+                    };
+                    config.constants.push((at, name, Replacement::Value(value)));
                 }
             }
             let is_one = names.len() == 1;

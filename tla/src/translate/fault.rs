@@ -45,17 +45,21 @@ impl Place {
 impl Fault {
     /// Expressions have no place, so a guard passes its refusal as the message of an `Assert`, in hexadecimal to need no quoting.
     pub(super) fn encoded(&self) -> String {
-        let Fault { at, what, .. } = self;
-        format!("{}\n{what}\n{}", at.line, at.file).bytes().map(|byte| format!("{byte:02x}")).collect()
+        let Fault { at, what, is_mistake } = self;
+        format!("{}\n{is_mistake}\n{what}\n{}", at.line, at.file)
+            .bytes()
+            .map(|byte| format!("{byte:02x}"))
+            .collect()
     }
 
     pub(crate) fn decoded(digits: &str) -> Option<Fault> {
         let bytes =
             (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok());
         let text = String::from_utf8(bytes.collect::<Option<_>>()?).ok()?;
-        let mut parts = text.splitn(3, '\n');
-        let (line, construct) = (parts.next()?.parse().ok()?, parts.next()?);
-        Some(Place { file: parts.next()?.into(), line }.refuse(construct))
+        let mut parts = text.splitn(4, '\n');
+        let (line, is_mistake, what) =
+            (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?, parts.next()?.into());
+        Some(Fault { at: Place { file: parts.next()?.into(), line }, what, is_mistake })
     }
 
     pub(crate) fn refusal(&self) -> Refusal {

@@ -12,6 +12,7 @@ use super::{
 pub(super) struct Instance {
     /// The instance whose module has this one.
     outer: Option<usize>,
+    pub(super) name: Option<String>,
     has_parameters: bool,
     /// Whether each variable stands for the root module's variable of the same name.
     keeps_variables: bool,
@@ -41,7 +42,7 @@ impl<'a> Names<'a> {
         outer: Option<usize>,
     ) -> Result<Exports<'a>, Fault> {
         let number = self.instances.len();
-        self.instances.push(Instance { outer, has_parameters: false, keeps_variables: true });
+        self.instances.push(Instance { outer, name: None, has_parameters: false, keeps_variables: true });
         let mut family = Family { instance: Some((number, with, scope)), ..Family::default() };
         let mut exports = self.exports(module, &mut family)?;
         if let Some((name, _)) = with.iter().find(|(name, _)| !family.declared.contains(&&**name)) {
@@ -129,6 +130,14 @@ impl<'a> Names<'a> {
     /// The instance whose module this scope is in. Each module has an entry of its own for `TRUE`.
     pub(super) fn instance_at(&self, scope: Scope) -> Option<usize> {
         self.entries[self.lookup(scope, "TRUE")?].instance
+    }
+
+    /// What the root module writes before a definition of this instance, such as `R!`.
+    pub(super) fn prefix(&self, instance: Option<usize>) -> String {
+        let Some(Instance { outer, name, .. }) = instance.map(|it| &self.instances[it]) else {
+            return String::new();
+        };
+        self.prefix(*outer) + &name.as_ref().map_or(String::new(), |name| format!("{name}!"))
     }
 
     pub(super) fn keeps_variables(&self, instance: Option<usize>) -> bool {

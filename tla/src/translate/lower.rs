@@ -14,7 +14,7 @@ use tla_checker::{
 };
 
 use super::{
-    Fault, Place, Purpose,
+    Action, Fault, Place, Purpose,
     build::{and, call1, call2, checked, int, opaque, or_fail},
     config::Replacement,
     enabled::Enabling,
@@ -91,8 +91,7 @@ pub(super) struct Lowering<'a> {
     /// The place of the node that is being translated, and the highest level among its parts so far.
     pub(super) at: &'a Place,
     pub(super) level: Level,
-    /// The place of the definition that each label names.
-    pub(super) actions: BTreeMap<Arc<str>, Place>,
+    pub(super) actions: Vec<Action>,
     /// The number of entries that the modules have. Later ones are arguments, bound names and `LET` definitions.
     pub(super) declared: usize,
     root: Scope,
@@ -204,12 +203,19 @@ impl<'a> Lowering<'a> {
             Meaning::Defined { definition, scope, is_recursive: false } => {
                 let (expr, kind) =
                     self.inline(&definition.parameters, arguments, &definition.body, cx.within(scope))?;
-                if cx.role != Role::Next || self.level != Level::Action {
-                    return Ok((expr, kind));
+                let is_constant =
+                    self.level == Level::Constant && arguments.is_empty() && entry < self.declared;
+                match (cx.role, self.purpose.is_model()) {
+                    // TLC computes a constant definition before the search, so it does not branch within one.
+                    (Role::Init | Role::Next, true) if is_constant => {
+                        self.call(entry, &[], cx.with(Role::Value)).map(|(expr, kind)| (opaque(expr), kind))
+                    }
+                    _ if cx.role != Role::Next || self.level != Level::Action => Ok((expr, kind)),
+                    (_, true) => {
+                        Ok((self.label(Some(&definition.name), &definition.body, scope, expr), kind))
+                    }
+                    (_, false) => Ok((labelled(expr, &intern(&definition.name)), kind)),
                 }
-                let name = intern(&definition.name);
-                self.actions.insert(name.clone(), definition.body.at.clone());
-                Ok((labelled(expr, &name), kind))
             }
             Meaning::Defined { definition, scope, .. } => match &definition.body.form {
                 Form::Binding(_, binders, _) if definition.is_recursive_function => {
@@ -312,7 +318,10 @@ impl<'a> Lowering<'a> {
                 or_fail(
                     is_key,
                     body,
-                    &self.at.refuse(format!("{} of a key outside its domain", definition.name)),
+                    &self.at.mistake(format!(
+                        r"{} is applied to a key outside its domain; guard it with `… \in DOMAIN …`",
+                        definition.name
+                    )),
                 )
             }
             _ => {

@@ -3,6 +3,7 @@ use tla_checker::ast::{Expr, IntDomain, Value};
 
 use super::{
     Fault,
+    actions::is_group,
     build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
@@ -20,7 +21,7 @@ impl<'a> Lowering<'a> {
         Ok(term.expr)
     }
 
-    /// In an action, TLC tries every disjunct, also of a guard that is already true. An error in any of them ends its run.
+    /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An error in any ends its run.
     pub(super) fn tries_all(&self, cx: Context) -> bool {
         cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model()
     }
@@ -49,7 +50,11 @@ impl<'a> Lowering<'a> {
                 }
                 arms.push((
                     truth(true),
-                    or_fail(truth(false), truth(false), &self.at.refuse("a CASE with no true arm")),
+                    or_fail(
+                        truth(false),
+                        truth(false),
+                        &self.at.mistake("this CASE has no true arm; add one, or `OTHER -> …`"),
+                    ),
                 ));
                 Ok((Expr::Case(arms), kind))
             }
@@ -125,11 +130,21 @@ impl<'a> Lowering<'a> {
     fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Fault> {
         Ok(match (sign, operands) {
             (r"/\" | r"\/", _) => {
-                let items: Vec<_> =
-                    operands.iter().map(|it| self.formula(it, cx)).collect::<Result<_, _>>()?;
+                let has_labels = sign == r"\/" && cx.role == Role::Next && self.purpose.is_model();
+                let mut items = Vec::new();
+                for node in operands {
+                    let Term { expr, kind, level } = self.lower(node, cx)?;
+                    self.unify(kind, Kind::BOOLEAN)?;
+                    let is_unnamed = has_labels
+                        && level == Level::Action
+                        && !is_group(&expr)
+                        && !matches!(expr, Expr::Or(..));
+                    items.push(if is_unnamed { self.label(None, node, cx.scope, expr) } else { expr });
+                }
                 match sign {
                     r"/\" => and(items),
-                    _ if self.tries_all(cx) => call2(Expr::In, truth(true), Expr::SetEnum(items)),
+                    // A spec cannot test membership in a tuple, so the search knows this form for a guard.
+                    _ if self.tries_all(cx) => call2(Expr::In, truth(true), Expr::TupleLit(items)),
                     _ => items
                         .into_iter()
                         .reduce(|all, next| call2(Expr::Or, all, next))
@@ -310,7 +325,9 @@ impl<'a> Lowering<'a> {
             }
             "%" if is_positive(&b) => call2(Expr::Mod, a, b),
             "%" => {
-                let refusal = self.at.refuse("`%` by a number that is not positive");
+                let refusal = self
+                    .at
+                    .mistake("`%` is applied to a divisor that is not positive; guard it with `… > 0`");
                 or_fail(call2(Expr::Gt, b.clone(), int(0)), call2(Expr::Mod, a, b), &refusal)
             }
             "<" => call2(Expr::Lt, a, b),

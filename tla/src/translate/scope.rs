@@ -112,7 +112,9 @@ impl<'a> Names<'a> {
                 What::Constant(Parameter { name, arity }) => self.declare(unit, name, *arity, family)?,
                 What::Variable(name) => self.declare(unit, name, 0, family)?,
                 What::Instance { name, module, with } => {
+                    let number = self.instances.len();
                     let inner = self.instance(&unit.at, module, with, scope, instance)?;
+                    self.instances[number].name.clone_from(name);
                     match name {
                         None => inner,
                         Some(name) => {

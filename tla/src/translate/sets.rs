@@ -286,7 +286,7 @@ impl<'a> Lowering<'a> {
         let chosen = or_fail(
             call2(Expr::Gt, count(), int(0)),
             of_some,
-            &self.at.refuse("a CHOOSE that no value satisfies"),
+            &self.at.mistake(r"no value satisfies this CHOOSE; guard it with an `\E` of the same condition"),
         );
         opaque(Expr::Let(name.clone(), fitting.into(), chosen.into()))
     }

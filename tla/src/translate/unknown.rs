@@ -11,6 +11,9 @@ use crate::{cfg::SECTIONS, module::folder_of};
 /// Operators of programming languages, and what TLA+ has for them.
 const FOREIGN: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
 
+/// Modules that come with TLC, its proof system or the community modules, apart from those whose names end in `Ext`.
+const OF_TLC: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics";
+
 impl Names<'_> {
     pub(super) fn unknown(&self, at: &Place, scope: Scope, name: &str) -> Fault {
         let has_it =
@@ -47,16 +50,22 @@ pub(super) fn no_keyword<'a>(
     (!hint.is_empty()).then(|| at.mistake(format!("`{word}` is no keyword{hint}")))
 }
 
-/// TLC may find a module in a jar, so only a name that is nearly a known one is taken for a typo.
+/// TLC may find a module in a jar. To need one of those is no mistake.
 pub(super) fn module(at: &Place, name: &str, beside: &Path) -> Fault {
     let files = fs::read_dir(folder_of(beside)).into_iter().flatten().flatten();
     let own: Vec<_> =
         files.filter_map(|it| Some(it.file_name().to_str()?.strip_suffix(".tla")?.to_owned())).collect();
     let standard = STANDARD.iter().map(|(module, _)| *module).chain(["Bags"]);
     match did_you_mean(name, own.iter().map(String::as_str).chain(standard)) {
-        hint if hint.is_empty() || name.ends_with("Ext") => {
+        _ if name.ends_with("Ext")
+            || name.ends_with("Theorems")
+            || OF_TLC.split(' ').any(|it| it == name) =>
+        {
             at.refuse(format!("the module {name}, which is not in this folder"))
         }
+        hint if hint.is_empty() => at.mistake(format!(
+            "there is no module {name}; put {name}.tla beside the spec. TLC also finds modules in CLASSPATH"
+        )),
         hint => at.mistake(format!("there is no module {name}{hint}")),
     }
 }

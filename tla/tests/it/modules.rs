@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 use synod_tla::{Engine, Followed, Module, Report, Shelf, TlaError, Verdict, Violation, follow};
 
+use crate::typos::is_a_typo;
+
 fn specs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/specs")
 }
@@ -76,7 +78,6 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         (r#"Inv == x # "none""#, "a string and a number"),
         ("Inv == x \\notin {1, {2}}", "a set and a number"),
         ("Inv == [a |-> x] # [a |-> TRUE]", "a Boolean"),
-        ("Inv == 5 % (x - 1) = 0", "`%`"),
         ("Inv == x^x = 1", "0^0"),
         (r#"Inv == (CHOOSE s \in {"b", "a"} : TRUE) = "a""#, "CHOOSE among several"),
         ("Inv == \\A k \\in Nat : k < 200", "infinitely many"),
@@ -91,10 +92,13 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     ] {
         is_refused(line, "INIT Init NEXT Next INVARIANT Inv", ("M.tla", 6), construct);
     }
-    // The engine would take the first two for assignments, and would not evaluate the second disjunct of the third.
+    // The first two are no assignments, and TLC evaluates the second disjunct of the third.
     for step in ["Step == 1 = x'", "Step == x'[1] = 1", "Step == (x = 0 \\/ <<1>>[x] = 1) /\\ x' = x"] {
-        let refused = check(&with_line(step), "INIT Init NEXT Step");
-        assert!(matches!(refused, Err(TlaError::Refused { .. })), "{step}: {refused:?}");
+        let checked = check(&with_line(step), "INIT Init NEXT Step");
+        assert!(
+            matches!(checked, Err(TlaError::Refused { .. } | TlaError::BadModule { .. })),
+            "{step}: {checked:?}"
+        );
     }
     is_refused("", "INIT Init NEXT Next\nPOSTCONDITION Init", ("M.cfg", 2), "POSTCONDITION");
     is_refused(
@@ -108,15 +112,19 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
 
 /// TLC stops with an error at each of these, although the part with the error does not decide the value.
 #[test]
-fn an_error_that_a_short_cut_would_skip_is_refused() {
+fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
+    for line in [
+        r"Inv == 1 \in {k \in {0, 1} : 1 \div k = 1}",
+        r"Inv == 1 \in {1} \cup {Head(<<>>)}",
+        r"Inv == <<>> \in Seq({Head(<<>>)})",
+        r"Inv == {} \subseteq {Head(<<>>)} \cup Nat",
+        r"Inv == DOMAIN [k \in {0} |-> 1 \div k] = {0}",
+        r#"U == [zz |-> 0]  Inv == \E s \in {"zz", "yy"} : [yy |-> 1][s] = 1"#,
+        r#"U == [zz |-> 0]  Inv == ~ \A s \in {"zz", "yy"} : [yy |-> 1][s] = 2"#,
+    ] {
+        is_a_typo(line, "INIT Init NEXT Next INVARIANT Inv", "M.tla:6: in Inv, ");
+    }
     for (line, construct) in [
-        (r"Inv == 1 \in {k \in {0, 1} : 1 \div k = 1}", "cannot evaluate"),
-        (r"Inv == 1 \in {1} \cup {Head(<<>>)}", "cannot evaluate"),
-        (r"Inv == <<>> \in Seq({Head(<<>>)})", "cannot evaluate"),
-        (r"Inv == {} \subseteq {Head(<<>>)} \cup Nat", "cannot evaluate"),
-        (r"Inv == DOMAIN [k \in {0} |-> 1 \div k] = {0}", "cannot evaluate"),
-        (r#"U == [zz |-> 0]  Inv == \E s \in {"zz", "yy"} : [yy |-> 1][s] = 1"#, "cannot evaluate"),
-        (r#"U == [zz |-> 0]  Inv == ~ \A s \in {"zz", "yy"} : [yy |-> 1][s] = 2"#, "cannot evaluate"),
         (r"Inv == \A <<a, b>> \in {<<1, 2, 3>>} : TRUE", "another length"),
         (r"Inv == (0 :> 1) \notin Seq(Nat)", "another shape"),
         (r"CONSTANT A  Inv == (A :> 1) \notin [a : Nat]", "another shape"),
@@ -125,10 +133,43 @@ fn an_error_that_a_short_cut_would_skip_is_refused() {
         is_refused(line, "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A", ("M.tla", 6), construct);
     }
     let early = r"VARIABLE y  First == Init /\ y = 0  Step == Next /\ ~UNCHANGED <<x, y>> /\ y' = y";
-    is_refused(early, "INIT First NEXT Step", ("M.tla", 6), "cannot evaluate");
+    is_a_typo(early, "INIT First NEXT Step", "y' is read before it has a value");
     let fine = r#"CONSTANT A  Inv == A \in SUBSET {1} \cup {A} /\ A \notin Seq(Nat) /\ \E s \in {"a", "b"} : s = "b""#;
     let report = check(&with_line(fine), "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A").expect(fine);
     assert_eq!(in_words(&report), "2 states");
+}
+
+#[test]
+fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
+    let (holds, fails) = ("2 states", "the Assert 1");
+    for (step, verdict) in [
+        (r"Next /\ (x >= 0 \/ Assert(FALSE, 1))", holds),
+        (r"Next /\ (x' \in 0..1 \/ Assert(FALSE, 1))", holds),
+        (r"Next /\ (x = 0 \/ 1 \div x = 1)", holds),
+        (r"Next /\ \E k \in 0..2 : x' = k \/ Assert(k < 2, 1)", holds),
+        (r"Next /\ \E k \in 0..2 : x = k \/ Assert(k < 2, 1)", holds),
+        (r"Next /\ (x' >= 0 \/ PrintT(1))", holds),
+        (r"Fixed /\ Next", holds),
+        (r"(x >= 0 \/ Assert(FALSE, 1)) /\ Next", fails),
+        (r"Next /\ (x' = 1 \/ Assert(FALSE, 1))", fails),
+        (r"Next /\ (x' = 1 \/ x' = 0) /\ Assert(x = 0, 1)", fails),
+        (r"Next /\ TRUE \in {TRUE, Assert(FALSE, 1)}", fails),
+    ] {
+        let line = format!(
+            r"Fixed == TRUE \/ Assert(FALSE, 1)  First == Init /\ (x = 0 \/ Assert(FALSE, 2))  Step == {step}"
+        );
+        let report = check(&with_line(&line), "INIT First NEXT Step").expect(step);
+        assert_eq!((&*in_words(&report), report.printed.len()), (verdict, 0), "{step}");
+    }
+    let unordered = r#"Step == Next /\ \E s \in {"b", "a"} : x' >= 0 /\ Assert(s = "b", 1)"#;
+    is_refused(unordered, "INIT Init NEXT Step", ("M.tla", 6), "an Assert that fails where");
+}
+
+#[test]
+fn an_action_constraint_sees_only_steps_within_the_constraint() {
+    let line = "Step == x' = x + 1  Small == x < 3  Sure == Assert(x' < 3, 1)";
+    let report = check(&with_line(line), "INIT Init NEXT Step CONSTRAINT Small ACTION_CONSTRAINT Sure");
+    assert_eq!(in_words(&report.expect(line)), "3 states");
 }
 
 #[test]

@@ -1,7 +1,12 @@
 //! A report says what was checked, and what was not.
+use std::{sync::Mutex, time::Duration};
+
 use synod_tla::{Engine, Module, Options, Report, Shelf, Status, TlaError, Verdict};
 
-use crate::modules::{check, in_words, scratch, with_line};
+use crate::{
+    modules::{check, in_words, scratch, with_line},
+    typos::is_a_typo,
+};
 
 fn report(line: &str, cfg: &str) -> Report {
     check(&with_line(line), cfg).expect(line)
@@ -43,9 +48,13 @@ fn a_check_without_a_property_or_a_state_has_a_warning() {
     assert!(report("", "INIT Init NEXT Next").warnings[0].contains("no INVARIANT and no PROPERTY"));
     let never = r"Never == Init /\ x = 1  Inv == TRUE";
     assert!(report(never, "INIT Never NEXT Next").warnings[0].contains("no state"));
-    let outside = report(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv");
-    assert!(outside.warnings[0].contains("no state"));
-    assert_eq!(verdicts(&outside)[0], "Inv: the model has no state");
+    let outside = report(never, "INIT Init NEXT Next CONSTRAINT Never");
+    assert_eq!(outside.warnings[0], "the CONSTRAINT Never excludes every initial state");
+    assert_eq!(
+        (&*verdicts(&outside)[0], outside.never_fired),
+        ("deadlock freedom: the model has no state", None)
+    );
+    is_a_typo(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv", "the CONSTRAINT Never excludes");
     let error =
         check(&with_line(never), "INIT Never NEXT Next INVARIANT Inv").expect_err("nothing is checked");
     assert!(error.to_string().contains("M.tla:6: no state satisfies"), "{error}");
@@ -59,11 +68,48 @@ fn actions_that_never_fire_are_listed() {
         (r"Next \/ Split \/ \E k \in {2, 3} : Dead(k)", vec!["Split", "Dead"]),
         (r"Next \/ \E k \in {1, 2} : Dead(k)", vec![]),
         (r"x < 2 /\ (Next \/ Dead(2))", vec!["Dead"]),
+        (r"Next \/ (x = 0 /\ Split)", vec!["Split"]),
+        (r"x < 2 /\ (Next \/ (x = 0 /\ Split))", vec!["Split"]),
+        (r"Next \/ (x = 5 /\ Next)", vec!["a disjunct of Step in line 6"]),
+        (r"x' = 0 \/ (x = 5 /\ x' = 1)", vec!["a disjunct of Step in line 6"]),
+        (r"Next \/ LET Both == x = 5 /\ (x' = 0 \/ x' = 1) IN Both", vec!["Both"]),
+        (r"x' = x /\ (x' < 2 \/ Keep)", vec![]),
     ] {
         let report = report(&format!("{actions}  Step == {step}"), "INIT Init NEXT Step");
         assert_eq!(report.never_fired.expect("the search ended"), never, "{step}");
     }
     assert_eq!(report(actions, "INIT Init NEXT Next INVARIANT Odd").never_fired, None);
+}
+
+#[test]
+fn an_action_of_an_instance_is_told_from_its_namesakes() {
+    let shelf = scratch();
+    let write = |name, text: &str| shelf.write(name, text).expect("it can be written");
+    write("A.tla", "---- MODULE A ----\nCONSTANT K\nVARIABLE x\nN == x = K /\\ x' = K\n====");
+    let line = r"R == INSTANCE A WITH K <- 0  S == INSTANCE A WITH K <- 7  N == x = 9 /\ Next  Step == Next \/ N \/ R!N \/ S!N";
+    let module = Module { tla: write("M.tla", &with_line(line)), cfg: write("M.cfg", "INIT Init NEXT Step") };
+    assert_eq!(module.check(Some(Engine::TlaChecker)).expect(line).never_fired.expect(line), ["N", "S!N"]);
+}
+
+#[test]
+fn a_state_predicate_as_a_property_has_a_warning() {
+    assert!(
+        report(PROPERTIES, "INIT Init NEXT Next PROPERTY Zero").warnings[0]
+            .ends_with("write `INVARIANT Zero`")
+    );
+    assert!(report(r"Both == Init /\ [][Next]_x", "INIT Init NEXT Next PROPERTY Both").warnings.is_empty());
+}
+
+#[test]
+fn a_search_tells_its_progress() {
+    static LINES: Mutex<Vec<String>> = Mutex::new(Vec::new());
+    let shelf = Shelf::unpack().expect("a temporary folder");
+    let options =
+        Options::default().progress(Duration::ZERO, |line| LINES.lock().expect("no panic").push(line.into()));
+    shelf
+        .check(shelf.model("atomic-commit/MCTwoPhase.small").expect("it is on the list"), &options)
+        .expect("a verdict");
+    assert!(LINES.lock().expect("no panic")[0].starts_with("MCTwoPhase.small.cfg: 0 distinct states after"));
 }
 
 #[test]
@@ -90,17 +136,21 @@ fn symmetry_and_view_are_ignored_with_a_note() {
 
 #[test]
 fn each_way_to_fill_the_memory_ends_at_the_limit() {
-    for (line, cfg) in [
-        ("Step == x' = x + 1", ""),
-        (r"Step == \E a, b \in 1..100000 : x' = 0", ""),
-        (r"Step == x' \in {a * 9999 + b : a, b \in 1..9999}", ""),
-        (r"Step == x' = Len([a \in 1..9999 |-> [b \in 1..9999 |-> a]])", ""),
-        // These states fit, but not with the graph for liveness.
-        ("Step == x' = (x + 1) % 2000  Live == <>(x = 1)", "PROPERTY Live"),
+    for line in [
+        "Step == x' = x + 1",
+        r"Step == \E a, b \in 1..100000 : x' = 0",
+        r"Step == x' \in {a * 9999 + b : a, b \in 1..9999}",
+        r"Step == x' = Len([a \in 1..9999 |-> [b \in 1..9999 |-> a]])",
+        r"Step == Next /\ {[1..12 -> {k, k + 1}] : k \in {1}} # {}",
+        r"Step == Next /\ {[1..8 -> {k, k + 1}] : k \in 1..60} # {}",
+        r"Step == Next /\ [k \in 1..60 |-> SUBSET (k..k + 8)] # <<>>",
+        r"Step == Next /\ {(1..20) \X (k..k + 20) : k \in 1..60} # {}",
+        r"Step == Next /\ {k..k + 999 : k \in 1..60} # {}",
+        r"RECURSIVE D(_, _)  D(s, n) == IF n = 0 THEN s ELSE D(s \o s, n - 1)  Step == x' = Len(D(<<1>>, 20))",
     ] {
         let shelf = scratch();
         let tla = shelf.write("M.tla", &with_line(line)).expect("it can be written");
-        let cfg = shelf.write("M.cfg", &format!("INIT Init NEXT Step {cfg}")).expect("it can be written");
+        let cfg = shelf.write("M.cfg", "INIT Init NEXT Step").expect("it can be written");
         let checked = Module { tla, cfg }
             .check_with(&Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 20));
         assert!(

@@ -1,11 +1,11 @@
 //! A typo is reported as a typo, with its place and a suggestion. TLA+ that the built-in engine does not know is no typo.
-use synod_tla::TlaError;
+use synod_tla::{Engine, Module, TlaError};
 
-use crate::modules::{check, in_words, is_refused, with_line};
+use crate::modules::{check, in_words, is_refused, scratch, with_line};
 
 const CFG: &str = "INIT Init NEXT Next INVARIANT Inv";
 
-fn is_a_typo(line: &str, cfg: &str, said: &str) {
+pub(crate) fn is_a_typo(line: &str, cfg: &str, said: &str) {
     let checked = check(&with_line(line), cfg);
     let Err(error @ TlaError::BadModule { .. }) = &checked else { panic!("{line}: {checked:?}") };
     assert!(error.to_string().contains(said), "{line}: {error}");
@@ -36,6 +36,12 @@ fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
         (r"Inv == TRUE /\ TRUE \/ TRUE", r"`/\` and `\/` need parentheses"),
         ("Inv == 2 * -3 < 0", "`*` and `-` need parentheses"),
         (r"Inv == \A x \in {1} : TRUE", "`x` has a meaning already"),
+        ("INSTANCE Elsewhere", "there is no module Elsewhere; put Elsewhere.tla beside the spec"),
+        ("Inv == Tail(<<>>) = <<>>", "in Inv, Tail is applied to <<>>; guard it"),
+        ("Inv == <<1>>[x] = 1", "in Inv, 0 is not in the domain of <<1>>; the first item"),
+        ("Inv == 5 % (x - 1) = 0", "`%` is applied to a divisor that is not positive"),
+        ("Inv == CASE x = 1 -> TRUE", "this CASE has no true arm"),
+        (r"Inv == (CHOOSE k \in {1} : k = x) = 1", "no value satisfies this CHOOSE"),
         ("Inv == TRUE ?", "the character `?` is no part of TLA+"),
         ("Inv == \"open", "this string has no closing quotation mark"),
         (
@@ -58,9 +64,17 @@ fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
         ("INVARIANT TypeOK PROPERTIE TypeOK", "`PROPERTIE` is not defined; did you mean `PROPERTIES`?"),
         ("CONSTANT Other = 1 INVARIENT TypeOK", "`INVARIENT` is no keyword"),
         ("SYMMETRY TypeOk", "`TypeOk` is not defined"),
+        ("INVARIANT Live", "Live is a temporal formula, and no invariant; write `PROPERTY Live`"),
+        ("INVARIANT TypeOK, Init", "the entries of INVARIANT are separated by spaces"),
+        ("CONSTANT Procs = 1..3", "a cfg has no ranges or other expressions"),
+        ("CONSTANT Procs = <<1>>", "a cfg has no ranges or other expressions"),
         ("INVARIANT Next", "this formula has variables, primes or temporal operators"),
     ] {
-        is_a_typo("TypeOK == TRUE", &format!("INIT Init NEXT Next\n{line}"), &format!("M.cfg:2: {said}"));
+        is_a_typo(
+            "TypeOK == TRUE  Live == <>Init",
+            &format!("INIT Init NEXT Next\n{line}"),
+            &format!("M.cfg:2: {said}"),
+        );
     }
     is_a_typo(
         "CONSTANT Limit",
@@ -85,6 +99,23 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
         let report = check(&with_line(&line), "INIT Init NEXT Next INVARIANT After").expect(body);
         assert_eq!(in_words(&report), "After");
         assert!(report.notes[0].ends_with("they were not read: Inv"), "{:?}", report.notes);
+    }
+}
+
+#[test]
+fn a_file_in_utf_16_is_told_to_be_saved_again() {
+    let shelf = scratch();
+    let [tla, cfg] = [("M.tla", &*with_line("")), ("M.cfg", "INIT Init NEXT Next")]
+        .map(|(name, text)| shelf.write(name, text).expect("it can be written"));
+    for file in [&cfg, &tla] {
+        let text = format!("\u{feff}{}", std::fs::read_to_string(file).expect("it is there"));
+        std::fs::write(file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())
+            .expect("it can be written");
+        let said = Module { tla: tla.clone(), cfg: cfg.clone() }
+            .check(Some(Engine::TlaChecker))
+            .expect_err("it is not read")
+            .to_string();
+        assert!(said.starts_with(&*file.to_string_lossy()) && said.ends_with("save it as UTF-8"), "{said}");
     }
 }
 

@@ -10,7 +10,7 @@ use std::{
 use anstream::{eprintln, print, println};
 use serde_json::json;
 use synod_tla::{
-    Engine, Model, Options, Outcome, PropertyVerdict, Report, Shelf, TlaError, Verdict, Violation, When,
+    Engine, Model, Options, Outcome, Partial, Report, Shelf, TlaError, Verdict, Violation, When,
 };
 
 use super::{SpecArgs, actions, film::Filmed, value::Value, verdicts};
@@ -87,7 +87,9 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
                 }
             }
             Err(error) => {
-                complain(error);
+                if complain(error) == Exit::Inconclusive {
+                    verdicts::print_partial(&checked.known);
+                }
                 // If this machine lacks something for one model, it lacks it for the next one, too.
                 if checked.exit() == Exit::Environment {
                     return ControlFlow::Break(());
@@ -117,7 +119,10 @@ fn engine(args: &SpecArgs) -> Option<Engine> {
 }
 
 pub(super) fn options(args: &SpecArgs) -> Options {
-    Options::default().engine(engine(args)).memory(args.memory)
+    Options::default()
+        .engine(engine(args))
+        .memory(args.memory)
+        .progress(Duration::from_secs(5), |line| eprintln!("progress: {line}"))
 }
 
 /// In a checkout its own specs count, since the user may have edited them after the build.
@@ -140,6 +145,16 @@ fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Ve
         && !algorithms.contains(&&**algorithm)
         && module.is_none()
     {
+        let path = Path::new(algorithm);
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let tla = path.with_file_name(format!("{}.tla", name.split('.').next().unwrap_or_default()));
+        if tla.is_file() {
+            let cfg = if name.ends_with(".cfg") { format!(" --cfg {algorithm}") } else { String::new() };
+            return Err(format!(
+                "there is no spec of {algorithm}; did you mean `synod spec {}{cfg}`?",
+                tla.display()
+            ));
+        }
         let held_to_specs = algorithms::all().iter().filter(|it| it.spec.is_some());
         algorithms.extend(held_to_specs.map(|it| -> &str { it.name() }));
         algorithms.sort();
@@ -191,7 +206,8 @@ fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
 struct Checked<'a> {
     model: &'a Model,
     report: Result<Report, TlaError>,
-    verdicts: Vec<PropertyVerdict>,
+    /// What is known if there is no report.
+    known: Partial,
 }
 
 impl<'a> Checked<'a> {
@@ -202,11 +218,8 @@ impl<'a> Checked<'a> {
             }
             error => error,
         });
-        let verdicts = match &report {
-            Ok(report) => report.verdicts.clone(),
-            Err(error) => shelf.module(model).verdicts_after(error),
-        };
-        Checked { model, report, verdicts }
+        let known = report.as_ref().err().map(|error| shelf.known_after(model, error)).unwrap_or_default();
+        Checked { model, report, known }
     }
 
     fn line(&self, outcome: &Outcome) -> String {
@@ -226,7 +239,7 @@ impl<'a> Checked<'a> {
     }
 
     fn json(&self) -> serde_json::Value {
-        let (cfg, verdicts) = (&self.model.cfg, verdicts::json(&self.verdicts));
+        let cfg = &self.model.cfg;
         match &self.report {
             Ok(report @ Report { outcome, .. }) => json!({
                 "cfg": cfg,
@@ -237,14 +250,19 @@ impl<'a> Checked<'a> {
                 "difference": self.model.compare(outcome).err(),
                 "checks_deadlock": report.checks_deadlock,
                 "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
-                "properties": verdicts,
+                "verdicts": verdicts::json(&report.verdicts),
                 "never_fired": report.never_fired,
                 "warnings": report.warnings,
                 "notes": report.notes,
             }),
-            Err(error) => {
-                json!({ "cfg": cfg, "as_expected": false, "error": error.to_string(), "properties": verdicts })
-            }
+            Err(error) => json!({
+                "cfg": cfg,
+                "as_expected": false,
+                "error": error.to_string(),
+                "verdicts": verdicts::json(&self.known.verdicts),
+                "warnings": self.known.warnings,
+                "notes": self.known.notes,
+            }),
         }
     }
 }
@@ -256,10 +274,13 @@ pub(super) fn refuse(failure: &Failure) -> Exit {
 
 pub(crate) fn complain(error: &TlaError) -> Exit {
     eprintln!("error: {error}");
-    if matches!(error, TlaError::LimitReached { limit: "memory", .. }) {
-        eprintln!(
-            "  try a larger --memory, smaller constants, or --engine tlc. If a variable can grow without end, bound it with a CONSTRAINT"
-        );
+    let remedy = "  try a larger --memory, smaller constants, or --engine tlc";
+    match error {
+        TlaError::LimitReached { limit: "memory", .. } => {
+            eprintln!("{remedy}. If a variable can grow without end, bound it with a CONSTRAINT");
+        }
+        TlaError::LimitReached { limit: "memory for liveness", .. } => eprintln!("{remedy}"),
+        _ => {}
     }
     exit(error)
 }

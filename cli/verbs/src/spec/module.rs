@@ -3,7 +3,7 @@ use std::{path::Path, time::Instant};
 
 use anstream::{eprintln, print, println};
 use serde_json::{Map, Value as Json, json};
-use synod_tla::{Module, Moment, PropertyVerdict, Report, TlaError, Verdict, Violation};
+use synod_tla::{Module, Moment, Partial, Report, TlaError, Verdict, Violation};
 
 use super::{
     SpecArgs,
@@ -25,11 +25,11 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Exit {
     let began = Instant::now();
     let module = match Module::find(file, args.cfg.first().map(String::as_str)) {
         Ok(module) => module,
-        Err(error) => return without_verdict(args, &error, &[]),
+        Err(error) => return without_verdict(args, &error, &Partial::default()),
     };
     let report = match module.check_with(&options(args)) {
         Ok(report) => report,
-        Err(error) => return without_verdict(args, &error, &module.verdicts_after(&error)),
+        Err(error) => return without_verdict(args, &error, &module.known_after(&error)),
     };
     let verdict = if report.outcome.verdict == Verdict::Holds { Exit::Holds } else { Exit::Violated };
     let name = module.cfg.display().to_string();
@@ -41,16 +41,23 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Exit {
     filmed.write_own(&name, &report).map_or_else(|failure| refuse(&failure), |()| verdict)
 }
 
-fn without_verdict(args: &SpecArgs, error: &TlaError, open: &[PropertyVerdict]) -> Exit {
+fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {
     if args.json {
         let (exit, is_refused) = (exit(error) as u8, matches!(error, TlaError::Refused { .. }));
-        let verdicts = verdicts::json(open);
+        let verdicts = verdicts::json(&known.verdicts);
         println!(
             "{:#}",
-            json!({ "exit": exit, "error": error.to_string(), "refused": is_refused, "properties": verdicts })
+            json!({
+                "exit": exit,
+                "error": error.to_string(),
+                "refused": is_refused,
+                "verdicts": verdicts,
+                "warnings": known.warnings,
+                "notes": known.notes,
+            })
         );
     } else if complain(error) == Exit::Inconclusive {
-        verdicts::print(open);
+        verdicts::print_partial(known);
     }
     exit(error)
 }
@@ -105,7 +112,7 @@ fn document(name: &str, report: &Report, exit: Exit) -> Json {
         "checks_deadlock": report.checks_deadlock,
         "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
         "warnings": report.warnings,
-        "properties": verdicts::json(&report.verdicts),
+        "verdicts": verdicts::json(&report.verdicts),
         "never_fired": report.never_fired,
         "notes": report.notes,
         "printed": report.printed,

@@ -1,7 +1,7 @@
 //! What was checked and what was not, as lines and as JSON.
 use anstream::{eprintln, println};
 use serde_json::{Value as Json, json};
-use synod_tla::{PropertyVerdict, Report, Status};
+use synod_tla::{Partial, PropertyVerdict, Report, Status};
 
 fn word_and_reason(status: &Status) -> (&'static str, Option<&str>) {
     match status {
@@ -47,6 +47,16 @@ pub(super) fn print_remarks(report: &Report) {
     if let Some(refusal) = &report.refusal {
         println!("{refusal}; TLC checked the model");
     }
-    report.notes.iter().for_each(|note| eprintln!("note: {note}"));
-    report.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    print_notes(&report.notes, &report.warnings);
+}
+
+fn print_notes(notes: &[String], warnings: &[String]) {
+    notes.iter().for_each(|note| eprintln!("note: {note}"));
+    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+}
+
+/// Prints what is known after a limit.
+pub(super) fn print_partial(known: &Partial) {
+    print_notes(&known.notes, &known.warnings);
+    print(&known.verdicts);
 }

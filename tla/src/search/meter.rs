@@ -1,0 +1,49 @@
+//! Counts the work of a search in a way that is the same in each run, and reports progress. The clock decides only when a line is due.
+use std::time::{Duration, Instant};
+
+use super::{
+    Limits,
+    machine::{Run, Stop},
+};
+
+/// The limit and the clock are looked at after so much work.
+const WORK_PER_LOOK: u64 = 10_000;
+const LONGEST_SILENCE: Duration = Duration::from_secs(60);
+
+pub(super) struct Meter {
+    limits: Limits,
+    /// One unit is about the time that it takes to bind a name.
+    work: u64,
+    next_look: u64,
+    began: Instant,
+    next_line: Duration,
+    pub(super) states: usize,
+    /// The number of states whose successors are still to come. `None`: liveness is being checked.
+    pub(super) open: Option<usize>,
+}
+
+impl Meter {
+    pub(super) fn new(limits: Limits) -> Meter {
+        let next_line = limits.progress.as_ref().map_or(Duration::MAX, |(after, ..)| *after);
+        Meter { limits, work: 0, next_look: 0, began: Instant::now(), next_line, states: 0, open: Some(0) }
+    }
+
+    #[inline]
+    pub(super) fn spend(&mut self, work: usize) -> Run<()> {
+        self.work += work as u64;
+        if self.work < self.next_look { Ok(()) } else { self.look() }
+    }
+
+    #[cold]
+    fn look(&mut self) -> Run<()> {
+        self.next_look = self.work + WORK_PER_LOOK;
+        let time = self.began.elapsed();
+        if let Some((_, tell, cfg)) = self.limits.progress.as_ref().filter(|_| time >= self.next_line) {
+            self.next_line = time + time.min(LONGEST_SILENCE);
+            let rest =
+                self.open.map_or("checking liveness".into(), |open| format!("{open} still to explore"));
+            tell(&format!("{cfg}: {} distinct states after {} s, {rest}", self.states, time.as_secs()));
+        }
+        if self.work > self.limits.work { Err(Stop::Limit("work").into()) } else { Ok(()) }
+    }
+}

@@ -1,0 +1,47 @@
+//! The labels of the parts of a model's next-state relation. Each is the number of an [`Action`].
+use tla_checker::ast::Expr;
+
+use super::{Place, lower::Lowering, scope::Scope, syntax::Node};
+
+/// A definition or an unnamed disjunct, within one instance of its module.
+#[derive(Clone)]
+pub(crate) struct Action {
+    pub(crate) name: Option<String>,
+    pub(crate) at: Place,
+    /// The path of its instance, such as `R!`.
+    prefix: String,
+    /// The address of its node, and the number of its instance.
+    key: (usize, Option<usize>),
+}
+
+impl Action {
+    pub(crate) fn title(&self) -> Option<String> {
+        self.name.as_ref().map(|name| format!("{}{name}", self.prefix))
+    }
+}
+
+/// This sign marks the label of a definition, and leaves its number the same.
+const NAMED: &str = "+";
+
+impl Lowering<'_> {
+    pub(super) fn label(&mut self, name: Option<&str>, node: &Node, scope: Scope, action: Expr) -> Expr {
+        let key = (std::ptr::from_ref(node).addr(), self.names.instance_at(scope));
+        let number = self.actions.iter().position(|it| it.key == key).unwrap_or_else(|| {
+            let prefix = self.names.prefix(key.1);
+            self.actions.push(Action { name: name.map(Into::into), at: node.at.clone(), prefix, key });
+            self.actions.len() - 1
+        });
+        let mark = if name.is_some() { NAMED } else { "" };
+        Expr::LabeledAction(format!("{mark}{number}").into(), action.into())
+    }
+}
+
+/// Whether each alternative of an action has a name of its own.
+pub(crate) fn is_group(action: &Expr) -> bool {
+    match action {
+        Expr::Or(one, other) => is_group(one) && is_group(other),
+        Expr::Exists(_, _, body) => is_group(body),
+        Expr::LabeledAction(label, _) => label.starts_with(NAMED),
+        _ => false,
+    }
+}
