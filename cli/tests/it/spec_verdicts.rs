@@ -91,7 +91,7 @@ fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
     assert!(stdout(&output).starts_with(said) && stderr(&output).contains("note: VIEW"), "{output:?}");
     let output = synod(&here, "spec M.tla --engine tla-checker --memory 100KB --json");
     let document: Json = serde_json::from_slice(&output.stdout).expect("JSON");
-    assert_eq!(document["verdicts"][0]["verdict"], "not-checked");
+    assert_eq!(document["properties"][0]["verdict"], "not-checked");
     assert!(document["notes"][0].as_str().is_some_and(|note| note.starts_with("VIEW")), "{document}");
 }
 

@@ -51,7 +51,7 @@ fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {
                 "exit": exit,
                 "error": error.to_string(),
                 "refused": is_refused,
-                "verdicts": verdicts,
+                "properties": verdicts,
                 "warnings": known.warnings,
                 "notes": known.notes,
             })
@@ -112,7 +112,7 @@ fn document(name: &str, report: &Report, exit: Exit) -> Json {
         "checks_deadlock": report.checks_deadlock,
         "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
         "warnings": report.warnings,
-        "verdicts": verdicts::json(&report.verdicts),
+        "properties": verdicts::json(&report.verdicts),
         "never_fired": report.never_fired,
         "notes": report.notes,
         "printed": report.printed,
