@@ -91,7 +91,7 @@ fn numbers_and_lists_that_are_none_are_told_what_would_be() {
         ("run raft --seed abc", "a seed is a whole number from 0 on"),
         ("run raft --seed -1", "a seed is a whole number from 0 on"),
         ("run raft --seed 3.5", "a seed is a whole number from 0 on"),
-        ("run raft --nodes -3", "write a whole number from 1 to 99"),
+        ("run raft --nodes -3", "write a whole number from 1 to 1000"),
         ("run raft --ops many", "write a whole number from 1 to 10000000"),
         ("run raft --sim-time -5s", "write 60s, 5m or 1500ms"),
         ("check raft --max-states -1", "write a whole number from 0 on"),

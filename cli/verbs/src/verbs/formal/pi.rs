@@ -105,12 +105,16 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
     Ok(watch.finish(report, args.json))
 }
 
-/// A bare word that the file lacks would be read as an input on a new channel, but is far more likely a mistyped agent.
+/// A word in lower case that the file lacks would be read as an input on a new channel, but is far more likely a mistyped agent.
 fn refuse_unknown_agents(args: &PiArgs, text: &str) -> Result<(), Failure> {
     let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
     let words = || text.split(|letter| !is_in_word(letter));
     for name in [&args.process, &args.strong, &args.weak].into_iter().flatten() {
-        if name.len() > 1 && name.chars().all(is_in_word) && words().all(|word| word != name) {
+        if name.len() > 1
+            && name.starts_with(char::is_lowercase)
+            && name.chars().all(is_in_word)
+            && words().all(|word| word != name)
+        {
             let meant = words().find(|word| word.eq_ignore_ascii_case(name));
             let remedy = meant
                 .map_or(format!("write '{name}.0' for an input"), |word| format!("did you mean {word}?"));
