@@ -57,7 +57,7 @@ fn module(name: &str, [a, b]: [&str; 2], body: &str) -> String {
 /// The files of a model: `Root.tla` instantiates `Inner.tla`, directly or through `Middle.tla`.
 fn files(seed: u64) -> [(&'static str, String); 4] {
     let dice = &mut Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-    // The same names in two modules must not be taken for the same variables.
+    // Some inner modules reuse the root's names, to check that the engine keeps their variables apart.
     let (root, middle, inner) = (["x", "y"], ["m", "n"], [["a", "b"], ["x", "y"], ["y", "x"]][dice.below(3)]);
     let (fair, subscript) = (dice.pick(&["WF_", "SF_"]), dice.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]));
     let formula = dice.pick(&[

@@ -25,7 +25,7 @@ const DIFFERS: u8 = 1;
 const USAGE: u8 = 2;
 const MISSING: u8 = 10;
 
-/// A run without options also compares the engines on so many generated specs.
+/// A run without options also compares the engines on this number of generated specs.
 const GENERATED: u64 = 20;
 
 fn main() -> ExitCode {

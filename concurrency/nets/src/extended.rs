@@ -19,7 +19,7 @@ impl ExtendedNet {
         &self.net
     }
 
-    /// Those of `inhibitor arcs`, `capacities` and `priorities` that the net has.
+    /// Returns the extensions that the net uses: `inhibitor arcs`, `capacities` or `priorities`.
     pub fn extensions(&self) -> Vec<&'static str> {
         self.rules.kinds()
     }

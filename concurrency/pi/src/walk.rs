@@ -38,7 +38,7 @@ pub struct Exploration {
     pub stop: Option<Stop>,
 }
 
-/// What becomes of a process without a deadlock when the environment can no longer use its channels.
+/// The result of exploring a deadlock-free process again with its open channels restricted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Restricted {

@@ -192,7 +192,7 @@ impl History {
         }
     }
 
-    /// The same history where operations of different parts are on different objects, with numbers for keys. There is none if the
+    /// Returns a copy in which operations of different parts are on different objects, with numbers for keys. Returns `None` if the
     /// parts split no object.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<History> {

@@ -13,14 +13,14 @@ use super::{
     values::{self, Set, apply, sequence, set},
 };
 
-/// About so many bytes go into each element of a set or function that is being built.
+/// The estimated size in bytes of one element of a set or function that is being built.
 const ELEMENT_BYTES: usize = 128;
 
 fn all<T>(codes: &[Code<T>], machine: &mut Machine) -> Run<Vec<T>> {
     codes.iter().map(|code| code(machine)).collect()
 }
 
-/// Accounts for a set of so many tuples, functions or sets of this width. The smallest B-tree is as large as one of six entries.
+/// Accounts for a set of `rows` tuples, functions or sets with `width` entries each. The smallest B-tree is as large as one of six entries.
 fn afford_rows(rows: usize, width: usize, machine: &mut Machine) -> Run<()> {
     machine.afford(rows.saturating_mul(ELEMENT_BYTES + 3 * width.max(6) * size_of::<Value>()))
 }

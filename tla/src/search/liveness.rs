@@ -33,7 +33,7 @@ const EDGE_BYTES: usize = 100;
 /// The work for a node or an edge of the graph, and of its product with a tableau.
 const ELEMENT_WORK: usize = 20;
 
-/// The search for a cycle asks whether to go on after so many nodes of the product.
+/// The search for a cycle checks its limits each time that it has visited this number of nodes of the product.
 const NODES_PER_POLL: usize = 4096;
 
 /// States are numbered from 1 there, so that a tuple is a table.

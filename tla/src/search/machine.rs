@@ -41,10 +41,10 @@ pub(super) fn mismatch<T>(expected: &str, found: &Value) -> Run<T> {
     undefined(format!("{} is not {expected}", format_value(found)))
 }
 
-/// A report shows so many different values of `Print` and `PrintT`.
+/// The maximum number of different values of `Print` and `PrintT` in a report.
 const MOST_PRINTED: usize = 100;
 
-/// To fill so many bytes with values takes about as long as to bind a name.
+/// The number of bytes of new values that counts as one unit of work. Building them takes about as long as binding a name.
 const BYTES_PER_WORK: usize = 64;
 
 pub(super) struct Machine {

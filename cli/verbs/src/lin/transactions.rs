@@ -30,7 +30,7 @@ impl Judgement {
     /// `initial`, if that is given.
     ///
     /// # Errors
-    /// It is no history, or its verdict depends on a member that is not read.
+    /// The text is not a history, or its verdict depends on a member that is not read.
     pub(crate) fn of(
         text: &str,
         model: Option<Model>,

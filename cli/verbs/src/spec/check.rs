@@ -206,7 +206,7 @@ fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
 struct Checked<'a> {
     model: &'a Model,
     report: Result<Report, TlaError>,
-    /// What is known if there is no report.
+    /// The verdicts, warnings and notes of a check that ended without a report.
     known: Partial,
 }
 

@@ -1,4 +1,4 @@
-//! What was checked and what was not, as lines and as JSON.
+//! Prints the verdict on each property of a spec, as text and as JSON.
 use anstream::{eprintln, println};
 use serde_json::{Value as Json, json};
 use synod_tla::{Partial, PropertyVerdict, Report, Status};

@@ -21,7 +21,7 @@ const MAX_STEPS: usize = 20_000;
 /// The name for the code of this repository's algorithms.
 const OURS: &str = "synod";
 
-/// What a replay file says about the code that made it.
+/// Identifies the code that wrote a replay file, and the steps that this code took.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recording {
     /// The crates that define the algorithm.

@@ -14,7 +14,7 @@ use crate::{
     sort,
 };
 
-/// What the user has said about columns. Names match in any case, and with or without the colon of a keyword.
+/// The columns that the user has declared to be keys, or not to be. Names match in any case, and with or without the colon of a keyword.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct KeyColumns {
@@ -76,7 +76,7 @@ struct UnreadColumn {
 pub enum Suspicion {
     /// Nothing speaks against it.
     Key,
-    /// It says where, when or how an operation ran, or most operations lack it.
+    /// The column says where, when or how an operation ran, or most operations lack it.
     Label,
 }
 

@@ -184,7 +184,7 @@ struct Recorder {
     transactions: Vec<(Transaction, usize)>,
     open: FastMap<u64, usize>,
     columns: Columns,
-    /// What the declared key columns of each client's last call put before its keys.
+    /// The prefix that the declared key columns add to the keys of each client's last call.
     groups: FastMap<u64, Option<Edn>>,
 }
 

@@ -104,7 +104,7 @@ impl TransactionHistory {
         Ok((history, columns))
     }
 
-    /// The same history where transactions of different parts have different keys, which are numbers. There is none if the parts
+    /// Returns a copy in which transactions of different parts have different keys, which are numbers. Returns `None` if the parts
     /// split no key.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<Self> {
