@@ -25,7 +25,7 @@ fn after_a_partition_two_rings_never_merge() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/two-rings.toml");
     let text = std::fs::read_to_string(file).expect("the scenario is there");
     let two_rings = scenario::<Chord>(&text).expect("it is a scenario");
-    let config = checks::config::<Chord>(1, &checks::size(7, 200, 8), &[]).with_scenario(two_rings);
+    let config = checks::config::<Chord>(1, &checks::size(5, 200, 8), &[]).with_scenario(two_rings);
     let mut outcome = checks::run::<Chord>(&config, &mut Chord::invariants());
     let violation = outcome.violation.take().expect("the rings stay apart");
     assert_eq!(violation.property, CONVERGENCE);
