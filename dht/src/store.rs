@@ -49,7 +49,8 @@ impl Chord {
         if self.disk.outbox.is_some() {
             return;
         }
-        if let Some((point, _)) = self.disk.values.range(span.first..=span.last).nth(KEYS_PER_PARCEL) {
+        let limit = out.threshold("keys_per_parcel", KEYS_PER_PARCEL);
+        if let Some((point, _)) = self.disk.values.range(span.first..=span.last).nth(limit) {
             span.last = point - 1;
         }
         let keys = self.disk.values.range(span.first..=span.last).count();

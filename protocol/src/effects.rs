@@ -1,5 +1,5 @@
 //! What goes into a step, and the ordered list that comes out of it.
-use alloc::{boxed::Box, sync::Arc, vec::Vec};
+use alloc::{boxed::Box, string::String, sync::Arc, vec::Vec};
 use core::{
     ops::Range,
     panic::{RefUnwindSafe, UnwindSafe},
@@ -61,6 +61,7 @@ pub struct Effects<N: Node> {
     /// `None`: signatures are simulated.
     keys: Option<Arc<dyn Keys>>,
     lying: Option<Box<byzantine::Lying<N::Message>>>,
+    thresholds: Option<Arc<[(String, usize)]>>,
     disk: u64,
     now: Time,
     clock_was_read: bool,
@@ -83,6 +84,7 @@ impl<N: Node> Default for Effects<N> {
             place: NodeId(0),
             keys: None,
             lying: None,
+            thresholds: None,
             disk: 0,
             now: Time::ZERO,
             clock_was_read: false,
@@ -194,6 +196,14 @@ impl<N: Node> Effects<N> {
         self.disk
     }
 
+    /// Returns the size at which the node takes another path, such as sending its state in pieces. That is `usual`, unless a simulated
+    /// run sets `threshold.NAME` so that small inputs take the path too. List the name in [`Node::THRESHOLDS`].
+    #[inline]
+    pub fn threshold(&self, name: &str, usual: usize) -> usize {
+        let Some(thresholds) = &self.thresholds else { return usual };
+        thresholds.iter().find(|(known, _)| known == name).map_or(usual, |(_, size)| *size)
+    }
+
     /// Runs a node inside this node and translates its effects, one by one and in order. The translation decides which
     /// messages are early: only the outer node knows what they promise about its own records.
     pub fn nest<M: Node, T>(
@@ -204,6 +214,7 @@ impl<N: Node> Effects<N> {
         let mut inner = Effects { disk: self.disk, now: self.now, ..Effects::default() };
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
         (inner.place, inner.keys) = (self.identity(self.place), self.keys.clone());
+        inner.thresholds.clone_from(&self.thresholds);
         let result = run(&mut inner);
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
         self.clock_was_read |= inner.clock_was_read;
@@ -298,6 +309,11 @@ impl<N: Node> Effects<N> {
     /// Sets what [`disk`](Effects::disk) tells the node that boots next.
     pub fn set_disk(&mut self, replaced: u64) {
         self.disk = replaced;
+    }
+
+    /// Replaces the usual values of these [thresholds](Effects::threshold) in the following steps.
+    pub fn set_thresholds(&mut self, thresholds: Vec<(String, usize)>) {
+        self.thresholds = (!thresholds.is_empty()).then(|| thresholds.into());
     }
 
     /// Seeds the random choices of the following steps.

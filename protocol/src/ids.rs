@@ -35,8 +35,8 @@ impl fmt::Display for ClientId {
 /// One call by one client.
 ///
 /// A client has at most one call open and numbers its calls 1, 2, 3, …; a retry keeps its number, so
-/// `(client, number)` is what duplicates are recognised by. `via` is the node that took the call: any
-/// node may answer it, and the harness routes the answer by `via`.
+/// `(client, number)` is what duplicates are recognised by. A client that gives a call up may go on with its next number. `via`
+/// is the node that took the call: any node may answer it, and the harness routes the answer by `via`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Caller {
     /// The client that made the call.

@@ -78,9 +78,15 @@ pub enum Change {
     Repeat,
     /// A field gets the value that it had in another message.
     Earlier {
-        /// How many messages of earlier steps count, beside those of this step. The model checker remembers none.
+        /// How many messages of earlier steps count, beside those of this step. The model checker remembers none. The highest value
+        /// is [`Change::COMPOSE`].
         remembers: u8,
     },
+}
+
+impl Change {
+    /// The liar keeps every message, and builds new ones from their signed parts. Only an algorithm that says how can have this change.
+    pub const COMPOSE: Change = Change::Earlier { remembers: u8::MAX };
 }
 
 /// Changes a message as a rule says. The arguments are the rule, the message, and a `Vec` of earlier messages. It returns `None` if the
@@ -240,6 +246,7 @@ impl fmt::Display for Mutation {
             Change::Flip => "inverts a flag in",
             Change::Drop => "drops an element from",
             Change::Repeat => "repeats an element in",
+            Change::COMPOSE => "puts messages that it composes from signed parts among",
             Change::Earlier { .. } => "copies a part of an earlier message into",
         };
         let which = if self.one_in > 1 { format!("one in {} of its", self.one_in) } else { "its".into() };

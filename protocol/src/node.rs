@@ -85,6 +85,10 @@ pub trait Node: Value + Sized {
     /// record and specs are compared with.
     type View: Data;
 
+    /// The name of each [size threshold](Effects::threshold) that the node asks for, and a value that a short run reaches. Sweeps
+    /// use that value in some seeds.
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[];
+
     /// First boot and recovery are one path: the first disk is `Durable::default()`. No timer is armed;
     /// what was armed before the crash is gone.
     fn boot(id: NodeId, config: &Self::Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self;
@@ -121,7 +125,7 @@ pub trait Node: Value + Sized {
     }
 
     /// Returns a short record that a harness may write in place of a long one, because [`expanded`](Node::expanded) can compute the
-    /// long one from the records before it. A snapshot of the node's own log is such a record.
+    /// long one from the records before it. A snapshot of the node's own log is such a record. Real nodes and the simulator both do that.
     fn shortened(record: &Self::Record) -> Option<Self::Record> {
         let _ = record;
         None

@@ -1,9 +1,10 @@
 //! Clients. Each has one call open, and tries it at one node after the other under the same number. If no node answers, the
 //! client gives up, and the result stays unknown. Clients know nothing of the algorithm.
 //!
-//! A call without an answer may still take effect at any later time, so it stays open in the history for ever. As a
-//! client has one call open at a time, it goes on under a new number, with a session of its own, as Jepsen's
-//! clients do.
+//! A call without an answer may still take effect at any later time, so it stays open in the history for ever. By default its
+//! client goes on under a new id, with a session of its own, as Jepsen's clients do. With `client.keeps_id` it goes on with its next
+//! number, as a real client with a deadline does.
+use std::ops::Range;
 use std::time::Duration;
 
 use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Place, Time};
@@ -31,6 +32,8 @@ pub(crate) struct Clients {
     ended: u64,
     /// Present if the safety phase has an open loop.
     arrivals: Option<Arrivals>,
+    /// The slots of the clients that make the calls of a scenario.
+    scripted: Range<u32>,
 }
 
 #[derive(Clone)]
@@ -55,6 +58,7 @@ struct OpenCall {
     call: usize,
     called: Time,
     give_up_at: Time,
+    first_via: NodeId,
     /// The client awaits an answer of the node that it asked last. Otherwise it was sent away, and pauses before it asks another.
     awaits_answer: bool,
     /// How many copies of the request are on their way to nodes.
@@ -65,7 +69,8 @@ struct OpenCall {
 
 impl Clients {
     pub(crate) fn new(config: &Config) -> Self {
-        let ids = 1..=config.clients;
+        let scripted = config.clients..config.clients + config.scripted_calls().len() as u32;
+        let ids = 1..=scripted.end;
         Clients {
             slots: ids.clone().map(|id| Client::new(config, ClientId(id))).collect(),
             slot_of: ids.map(|id| id - 1).collect(),
@@ -73,6 +78,7 @@ impl Clients {
             begun: 0,
             ended: 0,
             arrivals: Arrivals::new(config),
+            scripted,
         }
     }
 
@@ -124,6 +130,10 @@ impl Client {
 impl Engine<'_> {
     pub(crate) fn start_clients(&mut self) {
         (0..self.config.clients).for_each(|slot| self.think(slot));
+        for (slot, call) in self.clients.scripted.clone().zip(self.config.scripted_calls()) {
+            self.clients.slots[slot as usize].via = call.via;
+            self.set_alarm(slot, call.at);
+        }
         if let Some(arrivals) = &mut self.clients.arrivals {
             arrivals.idle.reverse();
             self.queue.push(arrivals.next(self.now), Event::Offer);
@@ -156,6 +166,9 @@ impl Engine<'_> {
 
     /// Sets the client's alarm to the time of its next call.
     fn think(&mut self, slot: u32) {
+        if self.clients.scripted.contains(&slot) {
+            return;
+        }
         let client = &mut self.clients.slots[slot as usize];
         client.draws = Draws::new(self.config.seed, Site::Client, client.id.0.into(), client.number + 1);
         if let Some(arrivals) = &mut self.clients.arrivals
@@ -198,11 +211,14 @@ impl Engine<'_> {
         if !client.alarm.ring(self.now, &mut self.queue, || Event::Client(slot)) {
             return;
         }
+        let is_scripted = self.clients.scripted.contains(&slot);
         match &client.open {
+            None if is_scripted && self.phase != Phase::Safety => {}
             None => self.call(slot),
             Some(open) if self.now >= open.give_up_at => self.give_up(slot),
             Some(_) => {
-                let next = NodeId(client.via.0 % self.config.nodes + 1);
+                let next =
+                    if is_scripted { client.via } else { NodeId(client.via.0 % self.config.nodes + 1) };
                 self.try_at(slot, next);
             }
         }
@@ -225,8 +241,15 @@ impl Engine<'_> {
         let give_up_at = self.now.after(self.config.client.give_up_after);
         let (call, called) = (self.clients.calls, self.now);
         self.clients.calls += 1;
-        client.open =
-            Some(OpenCall { call, called, give_up_at, awaits_answer: true, in_flight: 0, reached: false });
+        client.open = Some(OpenCall {
+            call,
+            called,
+            give_up_at,
+            first_via: via,
+            awaits_answer: true,
+            in_flight: 0,
+            reached: false,
+        });
         let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
         self.cluster.begin_call(id, number, called, &mut draws);
         self.try_at(slot, via);
@@ -335,12 +358,17 @@ impl Engine<'_> {
         }
     }
 
-    /// Gives up a call. It stays open for ever, so that its client can make no other, and a new client takes the slot.
+    /// Gives up a call. A new client takes the slot, unless clients keep their ids.
     fn give_up(&mut self, slot: u32) {
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = client.open.take() else { return };
         let caller = Caller { client: client.id, number: client.number, via: client.via };
-        self.replace_client(slot);
+        if !self.config.clients_keep_ids() {
+            self.replace_client(slot);
+        } else if client.via == open.first_via {
+            // A deadline may be shorter than a try, and the client must not stay with a dead node.
+            client.via = NodeId(client.via.0 % self.config.nodes + 1);
+        }
         self.emit(Place::Client(caller.client), Plain::GaveUp { caller });
         self.settle(&open);
         self.ended();

@@ -13,6 +13,8 @@ use crate::{Fault, Scenario};
 
 mod check;
 pub use check::ConfigError;
+pub(crate) mod stored;
+pub use stored::ScriptedCall;
 mod display;
 mod lying;
 pub use lying::Lying;

@@ -89,7 +89,7 @@
 mod config;
 pub use config::{
     Client, Clock, Config, ConfigError, Delay, Disk, KnobError, LivenessGoal, Lying, Nemesis, Network,
-    Override, Priorities, Process, Strikes, Tolerance,
+    Override, Priorities, Process, ScriptedCall, Strikes, Tolerance,
 };
 
 #[doc(hidden)]

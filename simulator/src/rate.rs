@@ -2,7 +2,6 @@
 //!
 //! A client still has one call open at a time. Each arrival takes an idle client, or a new one if all are waiting. So sessions and
 //! history checkers see ordinary clients, and about as many as there are calls under way.
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use synod_protocol::{Time, distribution::exponential};
@@ -106,14 +105,6 @@ impl Config {
     /// Returns the knob `client.rate` as it was written, if the load is an open loop.
     pub fn rate(&self) -> Option<&str> {
         self.load.get(RATE).map(String::as_str)
-    }
-
-    /// Returns the words of [`load`](Config::load) that describe what clients ask: all but the rate of an open loop and `max_steps`.
-    pub fn workload(&self) -> BTreeMap<String, String> {
-        let mut words = self.load.clone();
-        words.remove(RATE);
-        words.remove(crate::step_limit::MAX_STEPS);
-        words
     }
 
     pub(crate) fn check_rate(&self) -> Result<(), ConfigError> {

@@ -45,7 +45,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, Nodes};
 
-use crate::config::Override;
+use crate::config::{Override, duration};
 use crate::{Config, ConfigError, Fault, Shape};
 
 mod read;
@@ -246,6 +246,13 @@ impl Scenario {
 }
 
 impl Moment {
+    /// Reads `80%`, or a time.
+    pub(crate) fn parse(text: &str) -> Option<Moment> {
+        let Some(share) = text.strip_suffix('%') else { return duration(text).map(Moment::After) };
+        let share = share.trim().parse().ok().filter(|share| (0.0..=100.0).contains(share));
+        share.map(|share: f64| Moment::Share(share / 100.0))
+    }
+
     /// The time from the start of a safety phase of this length.
     pub(crate) fn of(self, safety: Duration) -> Duration {
         match self {

@@ -63,6 +63,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         script: Option<Box<Script>>,
     ) -> Result<Self, ConfigError> {
         config.check()?;
+        config.check_thresholds(N::THRESHOLDS)?;
         // From here on, a twin is a node like any other.
         config.nodes = config.places();
         install_hook();

@@ -114,6 +114,7 @@ impl<N: Node, W, O> Typed<N, W, O> {
         }
         let mut effects = Effects::default();
         effects.set_liars(&run.liars.plan);
+        effects.set_thresholds(run.thresholds());
         Typed {
             notice: N::reconnected(&config),
             config,
@@ -202,7 +203,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         effects.set_disk(wipes);
         effects.seed_choices(*turn.choice_seed);
         let booted = inside_node(|| {
-            let durable = records.fold();
+            let durable = records.recover();
             let node = match crashed {
                 Some((node, lost)) => effects.boot_again(clock, (node, &lost), id, &self.config, durable),
                 None => effects.boot(clock, id, &self.config, durable.clone()),
@@ -296,7 +297,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     }
 
     fn write_newest(&self, id: NodeId, store: &mut Store) {
-        store.write(self.records[place(id)].newest());
+        let record = self.records[place(id)].newest();
+        store.write(N::shortened(record).as_ref().unwrap_or(record));
     }
 
     fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage> {

@@ -13,7 +13,7 @@ use synod_simulator::{
     Strikes,
 };
 
-use crate::{node_knobs, subject::Subject};
+use crate::{load::Words, node_knobs, subject::Subject};
 
 /// The scenario and the settings that the user gave. They replace what a seed draws.
 #[derive(Clone, Debug, Default)]
@@ -63,6 +63,8 @@ const PACE: u64 = 1_002;
 const ORDER: u64 = 1_003;
 const PLAIN: u64 = 1_004;
 const LOAD: u64 = 1_005;
+const DEADLINE: u64 = 1_007;
+const QUIET: u64 = 1_008;
 
 /// Draws the run of this seed, with faults of these classes. In each run the scenario is followed, if there is one, and the
 /// knobs are turned after everything is drawn.
@@ -129,8 +131,13 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
     let base = Config::new(seed);
     // Every other seed does without the rarer classes: where much goes wrong at once, little gets done.
     let is_plain = Draws::new(seed, Site::Swarm, PLAIN, 0).chance(0.5);
-    let faults: Vec<Fault> =
-        faults.iter().copied().filter(|fault| !is_plain || *fault <= Fault::Clock).collect();
+    // A liar that composes needs a cluster that gets much done, so some of these seeds have no faults but crashes.
+    let is_quiet = subject.liars.composes
+        && faults == subject.faults
+        && Draws::new(seed, Site::Swarm, QUIET, 0).chance(0.2);
+    let is_drawn =
+        |fault: &Fault| if is_quiet { *fault == Fault::Crash } else { !is_plain || *fault <= Fault::Clock };
+    let faults: Vec<Fault> = faults.iter().copied().filter(is_drawn).collect();
     let mut config = Config {
         nodes: one_of(&mut draws, &[3, 3, 3, 3, 5, 5, 5, 5, 4, 7]),
         clients: one_of(&mut draws, &[1, 2, 4, 8]),
@@ -172,6 +179,11 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
         make_room(subject, &mut config, scenario);
     }
     config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, LOAD, 0));
+    if config.clients_keep_ids() {
+        // Such clients matter most when they give up sooner than a cluster replaces its leader.
+        config.client.give_up_after =
+            MS(one_of(&mut Draws::new(seed, Site::Swarm, DEADLINE, 0), &[120, 400, 1_500]));
+    }
     if let Some((_, scenario)) = &overrides.scenario {
         // The moments of a scenario are shares of the safety phase. So this phase ends by time and not after a number of calls,
         // unless the scenario says otherwise, and the calls that were drawn are spread over it.
@@ -198,6 +210,13 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
 /// time itself.
 fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     const MOST_NODES: u32 = 99;
+    for call in config.clone().with_scenario(scenario.clone()).scripted_calls() {
+        config.nodes = config.nodes.max(call.via.0.min(MOST_NODES));
+        let at = Duration::from_nanos(call.at.0);
+        if at >= config.safety {
+            config.safety += at;
+        }
+    }
     loop {
         let tolerance = (subject.tolerance)(&config.workload(), config.nodes);
         let followed = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
@@ -216,6 +235,15 @@ fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
             _ => return,
         }
     }
+}
+
+/// Adds small values for the algorithm's size thresholds. One seed in three gets some, because most runs should be like real ones.
+pub(crate) fn with_thresholds(mut words: Words, thresholds: &[(&str, usize)], draws: &mut Draws) -> Words {
+    let has_some = draws.below(3) == 0;
+    for (name, small) in thresholds.iter().filter(|_| has_some && draws.chance(0.6)) {
+        words.insert(format!("threshold.{name}"), small.to_string());
+    }
+    words
 }
 
 fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {

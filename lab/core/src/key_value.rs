@@ -64,6 +64,7 @@ pub fn read(words: &Words) -> Result<Workload, KnobError> {
                     _ => return Err(wrong("unique, or few 5")),
                 }
             }
+            KEEPS_ID => {}
             _ => return Err(KnobError::Load { name: name.clone(), known: "keys, skew, reads and values" }),
         }
     }
@@ -81,6 +82,15 @@ pub fn drawn(draws: &mut Draws) -> Words {
         ("values", pick(&["unique", "unique", "unique", "few 3"])),
     ];
     words.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+const KEEPS_ID: &str = "client.keeps_id";
+
+/// Draws as [`drawn`] does. In one seed of four, clients also give calls up early and go on under the same id.
+pub fn drawn_with_deadlines(draws: &mut Draws) -> Words {
+    let mut words = drawn(draws);
+    words.extend((draws.below(4) == 0).then(|| (KEEPS_ID.to_owned(), "true".to_owned())));
+    words
 }
 
 /// The clients that such a description leads to.

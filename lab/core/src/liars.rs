@@ -22,12 +22,18 @@ const LIARS: u64 = 1_054;
 pub struct Traits {
     byzantine: fn(u32) -> Byzantine,
     kinds: &'static [&'static str],
+    pub(crate) composes: bool,
     pub(crate) mutator: Mutator,
 }
 
 impl Traits {
     pub(crate) const fn of<A: Simulated>() -> Traits {
-        Traits { byzantine: A::byzantine, kinds: A::KINDS, mutator: Mutator(Some(mutate::mutated::<A>)) }
+        Traits {
+            byzantine: A::byzantine,
+            kinds: A::KINDS,
+            composes: A::COMPOSE.is_some(),
+            mutator: Mutator(Some(mutate::mutated::<A>)),
+        }
     }
 
     /// Returns the nodes that may lie in a cluster of this size.
@@ -102,6 +108,13 @@ impl Traits {
             (None, None) => {}
         }
         for &liar in &liars[..mutating] {
+            if self.composes && end.is_some() && draws.chance(0.5) {
+                let rule = self.mutation(liar, nodes, true, draws);
+                let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
+                let to = if draws.chance(0.5) { all } else { rule.to };
+                plan.mutations.push(Mutation { kind: None, to, one_in: 1, change: Change::COMPOSE, ..rule });
+                continue;
+            }
             for _ in 0..if end.is_some() { 1 + draws.below(5) } else { 1 } {
                 plan.mutations.push(self.mutation(liar, nodes, end.is_some(), draws));
             }

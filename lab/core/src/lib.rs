@@ -89,7 +89,8 @@ pub use explore::check::Check;
 pub use promise::Promise;
 pub use registry::{Entry, Listing, Spec};
 pub use simulated::{
-    Byzantine, Invariants, Simulated, Usual, in_words, scenario, simulate, simulation, simulation_of,
+    Byzantine, Compose, Invariants, Parts, Simulated, Usual, in_words, scenario, simulate, simulation,
+    simulation_of,
 };
 #[cfg(feature = "proptest")]
 pub use strategy::sample;

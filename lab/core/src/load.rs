@@ -27,6 +27,18 @@ impl<N: Node> Load<N> {
         Load { repeat, ..self }
     }
 
+    /// Lets these clients make these requests, and the others what they made before.
+    pub(crate) fn with_requests(self, requests: Vec<(ClientId, N::Request)>) -> Self {
+        if requests.is_empty() {
+            return self;
+        }
+        let ask = move |client, nth, draws: &mut Draws| match requests.iter().find(|it| it.0 == client) {
+            Some((_, request)) => request.clone(),
+            None => (self.ask)(client, nth, draws),
+        };
+        Load::new(ask).repeating(self.repeat)
+    }
+
     pub(crate) fn asks(&self) -> &Ask<N> {
         &*self.ask
     }

@@ -61,7 +61,7 @@ fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let loses_disks = A::FAULTS.contains(&Fault::Wipe) && draws.chance(0.5) && liars.is_empty();
     let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 }.max(A::LEAST_NODES);
     let nodes = if liars.is_empty() { nodes } else { run.nodes };
-    let words = A::drawn_load(nodes, draws);
+    let words = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
     let (tolerance, load) =
         (A::tolerance_under(&words, nodes), A::load(&words).unwrap_or_else(|_| Load::new(A::request)));
     let config = A::drawn_config(nodes, draws);

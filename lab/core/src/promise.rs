@@ -1,12 +1,15 @@
 //! What clients can rely on, and whether it was kept.
-use std::io;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 
 use serde_json::Value as Json;
 use synod_linearizability::{
     self as lin, DataType, HistoryError, Op, Operation, Output,
     transactions::{self, Anomaly, Model, Transaction, TransactionHistory},
 };
-use synod_protocol::Node;
+use synod_protocol::{ClientId, Node};
 use synod_simulator::ClientCall;
 
 pub(crate) mod anomalies;
@@ -78,7 +81,7 @@ impl<N: Node> Interpreter<N> {
         // An answer may leave open whether the call took effect, and its client calls again. A history allows a client only one open
         // operation, so this one gets a client of its own.
         if call.returned.is_some() && operation.returned.is_none() {
-            operation.client = call.number << 32 | u64::from(call.client.0);
+            operation.client = own_client(call.client, call.number);
         }
         Some(operation)
     }
@@ -202,14 +205,31 @@ impl<N: Node> Promise<N> {
     /// Returns the history without regard to expected anomalies.
     pub(crate) fn plain_history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
         let happened = happened(calls);
+        let went_on =
+            went_on(&mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())));
+        let client = |call: &ClientCall<N>, usual| {
+            let own = own_client(call.client, call.number);
+            if went_on.contains(&own) { own } else { usual }
+        };
         Ok(match &self.0 {
             Kind::Nothing => History::Nothing(happened.count()),
             Kind::Objects { data_type, operation } => {
-                let operations: Vec<_> = happened.filter_map(|call| operation.operation(call)).collect();
+                let mut operations = Vec::new();
+                for call in happened {
+                    operations.extend(
+                        operation
+                            .operation(call)
+                            .map(|it| Operation { client: client(call, it.client), ..it }),
+                    );
+                }
                 History::Objects(of_objects(*data_type, &operations).map_err(out_of_order)?)
             }
             Kind::Transactions { model, transaction } => {
-                let transactions: Vec<_> = happened.map(transaction).collect();
+                let mut transactions = Vec::new();
+                for call in happened {
+                    let it = transaction(call);
+                    transactions.push(Transaction { client: client(call, it.client), ..it });
+                }
                 History::Transactions(*model, TransactionHistory::new(transactions).map_err(out_of_order)?)
             }
             Kind::Own { judge, line, .. } => {
@@ -218,6 +238,21 @@ impl<N: Node> Promise<N> {
             }
         })
     }
+}
+
+/// Names the client that a call gets in a history if it stays open while its real client goes on.
+fn own_client(client: ClientId, number: u64) -> u64 {
+    number << 32 | u64::from(client.0)
+}
+
+/// Finds the unanswered calls whose clients have called again. The input says of each call whether it was answered.
+fn went_on(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BTreeSet<u64> {
+    let (mut open, mut went_on) = (BTreeMap::new(), BTreeSet::new());
+    for (client, number, is_answered) in calls {
+        let earlier = if is_answered { open.remove(&client) } else { open.insert(client, number) };
+        went_on.extend(earlier.map(|number| own_client(client, number)));
+    }
+    went_on
 }
 
 /// The calls that a node may have carried out.

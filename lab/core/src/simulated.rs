@@ -25,8 +25,8 @@ mod invariants;
 pub use invariants::Invariants;
 pub(crate) use invariants::{invariant_names, invariants, properties, watch};
 mod byzantine;
-pub use byzantine::Byzantine;
 pub(crate) use byzantine::Correct;
+pub use byzantine::{Byzantine, Compose, Parts};
 mod setup;
 pub(crate) use setup::{described, facing, load};
 pub use setup::{scenario, simulate, simulation, simulation_of};
@@ -55,7 +55,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
 /// | Liveness and convergence | [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`unsettled`](Self::unsettled), [`disagreement`](Self::disagreement) |
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`is_whole`](Self::is_whole) |
-/// | Byzantine faults | [`byzantine`](Self::byzantine), [`signed_again`](Self::signed_again) |
+/// | Byzantine faults | [`byzantine`](Self::byzantine), [`signed_again`](Self::signed_again), [`COMPOSE`](Self::COMPOSE) |
 /// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
 /// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`ask`](Self::ask), [`say`](Self::say), [`summary`](Self::summary) |
@@ -202,6 +202,10 @@ pub trait Simulated: Algorithm {
         let _ = (message, liar, sign);
     }
 
+    /// Builds a message from the signed parts that a liar has seen. Small mutations hardly ever make a message that passes all checks
+    /// but one, such as a proof that lacks its quorum. Sweeps let half of the mutating liars do this instead.
+    const COMPOSE: Option<Compose<MessageOf<Self>>> = None;
+
     /// Whether faults should prefer this node to others, as a rule because it leads.
     fn is_favourite(node: &Self::Node) -> bool {
         let _ = node;
@@ -249,7 +253,8 @@ pub trait Simulated: Algorithm {
         }
     }
 
-    /// Draws such a description for a seed of a sweep.
+    /// Draws such a description for a seed of a sweep. It may also have `client.keeps_id = true`, if clients may give a call up and go on
+    /// under the same id.
     fn drawn_load(nodes: u32, draws: &mut Draws) -> Words {
         let _ = (nodes, draws);
         Words::new()
@@ -348,7 +353,7 @@ pub trait Simulated: Algorithm {
         None
     }
 
-    /// Reads a request that a person typed on the stage, such as `x=1`. By default it is JSON, as in replay files.
+    /// Reads a request that a person typed on the stage or wrote in a scenario, such as `x=1`. By default it is JSON, as in replay files.
     ///
     /// # Errors
     /// The text is no request. The error has nothing but examples of requests, which the stage also shows in its empty box.

@@ -48,7 +48,7 @@ pub struct Subject {
     pub liars: liars::Traits,
     /// Refuses words of a load that the algorithm does not know.
     pub check_load: fn(&Words) -> Result<(), KnobError>,
-    /// The algorithm's [`Simulated::drawn_load`].
+    /// The algorithm's [`Simulated::drawn_load`], with drawn thresholds. The result is meant for [`Config::load`].
     pub drawn_load: fn(u32, &mut Draws) -> Words,
 
     /// The usual settings of the nodes in such a run.

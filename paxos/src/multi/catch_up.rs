@@ -98,9 +98,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         (progress.is_stalled, progress.grace) = (false, 0);
         if let Some(snapshot) = self.persistent.snapshot.clone().filter(|_| missing <= self.persistent.cut) {
             progress.helped_through = Some(snapshot.through);
-            if let Some(size) = large_size(&self.replicated) {
+            if let Some(size) = large_size(&self.replicated, out) {
                 // The transfer takes long, and the follower then needs the slots after it, so the next snapshot waits.
-                (progress.grace, self.weights.due) = (size / BYTES_PER_HEARTBEAT, size);
+                (progress.grace, self.weights.due) =
+                    (size / out.threshold("bytes_per_heartbeat", BYTES_PER_HEARTBEAT), size);
             }
             return out.send(to, MultiPaxosMessage::Install { ballot, snapshot });
         }

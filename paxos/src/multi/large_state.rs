@@ -4,9 +4,9 @@
 //! and the votes. The disk writes a [`Record::ShortSnapshot`], and executes those votes again when it reads the record at boot.
 use alloc::sync::Arc;
 
-use synod_protocol::{Replicated, StateMachine};
+use synod_protocol::{Effects, Replicated, StateMachine};
 
-use super::{Acceptor, Record, Schedule, Slot, Snapshot, Value, learner::execute_call};
+use super::{Acceptor, MultiPaxos, Record, Schedule, Slot, Snapshot, Value, learner::execute_call};
 
 /// A state is large if its [`StateMachine::size`] exceeds this.
 const LARGE_BYTES: usize = 1 << 20;
@@ -21,8 +21,12 @@ pub(crate) const SNAPSHOT_RATE: usize = 4;
 pub(crate) const BYTES_PER_HEARTBEAT: usize = 2 << 20;
 
 /// Returns the bytes of the state and its sessions, if the state is large.
-pub(crate) fn large_size<S: StateMachine>(state: &Replicated<S>) -> Option<usize> {
-    let size = state.state_machine().size().filter(|size| *size > LARGE_BYTES)?;
+pub(crate) fn large_size<S: StateMachine>(
+    state: &Replicated<S>,
+    out: &Effects<MultiPaxos<S>>,
+) -> Option<usize> {
+    let size =
+        state.state_machine().size().filter(|size| *size > out.threshold("large_bytes", LARGE_BYTES))?;
     Some(size.saturating_add(state.sessions().len().saturating_mul(SESSION_BYTES)))
 }
 

@@ -21,8 +21,12 @@ pub(crate) struct Weights {
 
 impl Weights {
     /// `state` is the content of the snapshot. A large state tells its size, because weighing it would take too long.
-    pub(crate) fn after<S: StateMachine>(snapshot: &Snapshot<S>, state: &Replicated<S>) -> Weights {
-        let due = large_size(state).map_or_else(|| weight(&snapshot.image), |size| size / SNAPSHOT_RATE);
+    pub(crate) fn after<S: StateMachine>(
+        snapshot: &Snapshot<S>,
+        state: &Replicated<S>,
+        out: &Effects<MultiPaxos<S>>,
+    ) -> Weights {
+        let due = large_size(state, out).map_or_else(|| weight(&snapshot.image), |size| size / SNAPSHOT_RATE);
         Weights { due, log: 0 }
     }
 }
@@ -133,8 +137,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
         let (schedule, image) = (self.schedule.clone(), self.replicated.image());
         let snapshot = Arc::new(Snapshot { through, schedule, image });
-        self.weights = Weights::after(&snapshot, &self.replicated);
-        let record = match large_size(&self.replicated) {
+        self.weights = Weights::after(&snapshot, &self.replicated, out);
+        let record = match large_size(&self.replicated, out) {
             None => Record::Snapshot { snapshot, cut },
             Some(_) => Record::LargeSnapshot { snapshot, cut },
         };
@@ -153,7 +157,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.persistent.write(Record::Snapshot { snapshot: snapshot.clone(), cut: through }, out);
         out.discard(Arc::new(mem::replace(&mut self.replicated, Replicated::restore(&snapshot.image))));
         self.schedule = snapshot.schedule.clone();
-        self.weights = Weights::after(snapshot, &self.replicated);
+        self.weights = Weights::after(snapshot, &self.replicated, out);
         (self.chosen, self.executed) = (through, through);
     }
 }

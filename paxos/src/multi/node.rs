@@ -88,6 +88,8 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     /// Restores the snapshot, and begins to execute once more what was known to be chosen after it.
     ///
     /// Spec: MultiPaxos!Restart
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[("large_bytes", 1), ("bytes_per_heartbeat", 400)];
+
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         config.validate().unwrap_or_else(|error| panic!("a phase-1 and a phase-2 quorum intersect: {error}"));
         let servers: Arc<[NodeId]> = config.servers().into();
@@ -106,7 +108,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             role: Role::Follower { leader: None },
             chosen: through,
             executed: through,
-            weights: snapshot.map_or_else(Weights::default, |it| Weights::after(it, &replicated)),
+            weights: snapshot.map_or_else(Weights::default, |it| Weights::after(it, &replicated, out)),
             backoff: Backoff::default(),
             replicated,
             waiting: BTreeMap::new(),

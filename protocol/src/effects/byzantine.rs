@@ -118,6 +118,7 @@ impl<N: Node> Effects<N> {
 /// Returns how many messages of earlier steps the rules of this node need; `None` if no rule looks at other messages.
 fn remembers(plan: &Liars, me: NodeId) -> Option<usize> {
     let needs = |rule: &Mutation| match rule.change {
+        Change::COMPOSE if rule.liar == me => Some(usize::MAX),
         Change::Earlier { remembers } if rule.liar == me => Some(remembers.into()),
         _ => None,
     };

@@ -41,6 +41,7 @@ impl Config {
             return Err(ConfigError::TooLong { knob });
         }
         self.check_rate()?;
+        self.check_stored()?;
         for (knob, value) in [
             ("network.loss", self.network.loss),
             ("network.duplication", self.network.duplication),

@@ -1,10 +1,10 @@
 //! A configuration as a person reads it.
 use std::fmt;
 
-use crate::rate::RATE;
 use crate::scenario::{Moment, Rule, Scenario};
 use crate::step_limit::MAX_STEPS;
 
+use super::stored::{self, KEEPS_ID};
 use super::{Config, Delay, Priorities, Strikes};
 
 /// One knob a line.
@@ -37,13 +37,16 @@ impl fmt::Display for Config {
         writeln!(f, "{MAX_STEPS} = {}", load.get(MAX_STEPS).map_or("default", String::as_str))?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
-        if let Some(rate) = load.get(RATE) {
-            writeln!(f, "{RATE} = {rate}")?;
+        for (name, value) in load {
+            if stored::find(name).is_some() && name != MAX_STEPS && name != KEEPS_ID {
+                writeln!(f, "{name} = {value}")?;
+            }
         }
         writeln!(f, "client.think = {:?}", client.think)?;
         writeln!(f, "client.try_for = {:?}", client.try_for)?;
         writeln!(f, "client.back_off = {:?}", client.back_off)?;
         writeln!(f, "client.give_up_after = {:?}", client.give_up_after)?;
+        writeln!(f, "{KEEPS_ID} = {}", self.clients_keep_ids())?;
         match &network.delay {
             Delay::Uniform(range) => writeln!(f, "network.delay = uniform {range:?}")?,
             Delay::Exponential { least, mean, most } => {

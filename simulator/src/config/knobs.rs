@@ -3,9 +3,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
+use super::stored::{self, KEEPS_ID, Stored};
 use super::{Config, Delay, Priorities, Strikes};
 use crate::Fault;
-use crate::rate::{self, RATE, Rate};
+use crate::rate::RATE;
 use crate::step_limit::MAX_STEPS;
 use crate::suggestion::suggestion;
 
@@ -40,12 +41,11 @@ enum Slot<'a> {
     Strikes(Fault, &'a mut BTreeMap<Fault, Strikes>),
     /// Any text. Who makes the workload checks it.
     Load(&'a mut String),
-    Rate(&'a mut BTreeMap<String, String>),
-    MaxSteps(&'a mut BTreeMap<String, String>),
+    Stored(&'static Stored, String, &'a mut BTreeMap<String, String>),
 }
 
 /// The knobs except those of [`Fault::striking`].
-const NAMES: [&str; 32] = [
+const NAMES: [&str; 33] = [
     "nodes",
     "clients",
     "operations",
@@ -58,6 +58,7 @@ const NAMES: [&str; 32] = [
     "client.try_for",
     "client.back_off",
     "client.give_up_after",
+    KEEPS_ID,
     "network.delay",
     "network.to_self",
     "network.loss",
@@ -114,6 +115,9 @@ impl Config {
         if let Some(name) = name.strip_prefix("load.") {
             return Some(Slot::Load(load.entry(name.to_owned()).or_default()));
         }
+        if let Some(stored) = stored::find(name) {
+            return Some(Slot::Stored(stored, name.to_owned(), load));
+        }
         Some(match name {
             "nodes" => Slot::Number(&mut self.nodes),
             "clients" => Slot::Number(&mut self.clients),
@@ -121,8 +125,6 @@ impl Config {
             "safety" => Slot::Time(&mut self.safety),
             "liveness.operations" => Slot::Count(&mut liveness.operations),
             "liveness.within" => Slot::Time(&mut liveness.within),
-            RATE => Slot::Rate(load),
-            MAX_STEPS => Slot::MaxSteps(load),
             "client.think" => Slot::Span(&mut client.think),
             "client.try_for" => Slot::Time(&mut client.try_for),
             "client.back_off" => Slot::Span(&mut client.back_off),
@@ -164,7 +166,7 @@ impl Slot<'_> {
     /// Says how a value of this type is written.
     fn due(&self) -> &'static str {
         match self {
-            Slot::Number(_) | Slot::Count(_) | Slot::MaxSteps(_) => "a whole number",
+            Slot::Number(_) | Slot::Count(_) => "a whole number",
             Slot::Share(_) => "a share: 0.1, or 10%",
             Slot::Flag(_) => "true or false",
             Slot::Time(_) => "a time: 500ms, 2s",
@@ -177,7 +179,7 @@ impl Slot<'_> {
             Slot::Priorities(_) => "none, or \"3 changes in 1000 every 50us..500us\"",
             Slot::Names(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
-            Slot::Rate(_) => rate::DUE,
+            Slot::Stored(stored, ..) => stored.due,
             Slot::Strikes(..) => "none, or \"every 2s..10s for 500ms..3s\"",
         }
     }
@@ -200,14 +202,8 @@ impl Slot<'_> {
             }
             Slot::Names(slot) => *slot = Some(super::lying::node_numbers(text)?),
             Slot::Load(slot) => text.clone_into(slot),
-            Slot::Rate(load) if text == "none" => drop(load.remove(RATE)),
-            Slot::Rate(load) => {
-                drop(load.insert(RATE.to_owned(), Rate::parse(text).map(|_| text.to_owned())?))
-            }
-            Slot::MaxSteps(load) if text == "default" => drop(load.remove(MAX_STEPS)),
-            Slot::MaxSteps(load) => {
-                load.insert(MAX_STEPS.to_owned(), text.replace('_', "").parse::<u64>().ok()?.to_string());
-            }
+            Slot::Stored(stored, name, load) if text == stored.unset => drop(load.remove(&name)),
+            Slot::Stored(stored, name, load) => drop(load.insert(name, (stored.read)(text)?)),
             Slot::Strikes(fault, strikes) => {
                 if text == "none" {
                     strikes.remove(&fault);

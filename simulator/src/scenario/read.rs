@@ -7,7 +7,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{Action, Moment, Rule, Scenario, When, Who};
-use crate::config::{KnobError, Override, duration, span};
+use crate::config::{KnobError, Override, span, stored::CALL};
 use crate::{Config, Fault, Shape};
 
 /// The names that a scenario may use and the simulator does not know.
@@ -55,13 +55,15 @@ type Value<'a> = &'a Spanned<DeValue<'a>>;
 
 impl Reader<'_> {
     fn scenario(&self, table: &Table<'_>) -> Read<Scenario> {
-        self.only(table, &["name", "faults", "heal_at", "config", "rule"])?;
+        self.only(table, &["name", "faults", "heal_at", "config", "rule", "call"])?;
         let name = self.optional(table, "name", Reader::string)?.unwrap_or_default();
         let faults = self.optional(table, "faults", |r, value| r.each(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
         let rules = self.optional(table, "rule", |r, value| r.each(value, Reader::rule))?;
         let mut knobs = Vec::new();
         self.optional(table, "config", |r, value| r.knobs(&r.table_of(value)?, "", &mut knobs))?;
+        let calls = self.optional(table, "call", |r, value| r.each(value, Reader::call))?;
+        knobs.extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
         let (faults, rules) = (faults.unwrap_or_default(), rules.unwrap_or_default());
         Ok(Scenario { name, faults, knobs, rules, heal_at })
     }
@@ -131,6 +133,22 @@ impl Reader<'_> {
             return Err(self.error(table.at, what.into()));
         }
         Ok(Rule { when, pick })
+    }
+
+    /// Returns the value of the setting that makes this call.
+    fn call(&self, value: Value<'_>) -> Read<String> {
+        let table = self.table_of(value)?;
+        self.only(&table, &["at", "who", "request"])?;
+        let at = self.needed(&table, "at", |r, value| r.moment(value).and_then(|_| r.string(value)))?;
+        let request = self.needed(&table, "request", Reader::string)?;
+        match self.needed(&table, "who", Reader::who)? {
+            Who::Node(node) if !request.trim().is_empty() => {
+                Ok(format!("{} {node} {request}", at.replace(' ', "")))
+            }
+            _ => {
+                Err(self.error(table.at, "a call has a request, and goes to one node, such as \"n5\"".into()))
+            }
+        }
     }
 
     fn action(&self, value: Value<'_>) -> Read<Action> {
@@ -208,13 +226,8 @@ impl Reader<'_> {
     /// `80%`, or a time.
     fn moment(&self, value: Value<'_>) -> Read<Moment> {
         let text = self.text_of(value)?;
-        match text.strip_suffix('%').map(|share| share.trim().parse()) {
-            Some(Ok(share @ 0.0..=100.0)) => Ok(Moment::Share(share / 100.0)),
-            Some(_) => Err(self.error(value.span(), format!("\"{text}\" is no share; write \"80%\""))),
-            None => duration(text).map(Moment::After).ok_or_else(|| {
-                self.error(value.span(), format!("\"{text}\" is no moment; write \"45s\" or \"80%\""))
-            }),
-        }
+        let due = if text.ends_with('%') { "share; write" } else { "moment; write \"45s\" or" };
+        Moment::parse(text).ok_or_else(|| self.error(value.span(), format!("\"{text}\" is no {due} \"80%\"")))
     }
 
     /// `2s..10s`, or a time.

@@ -1,4 +1,6 @@
 //! The records of one node. The engine knows how many of them are durable.
+//!
+//! As on a real node, the disk holds the [short form](Node::shortened) of a record, and a boot expands it.
 use synod_protocol::{Durable, Node, NodeId, Violation};
 
 use crate::cluster::ReadBack;
@@ -11,13 +13,21 @@ pub(super) struct Records<N: Node> {
     folded: u64,
     /// The later records. They are folded when the node boots, because nothing reads them before.
     unfolded: Vec<N::Record>,
+    /// A short record has been expanded to another record than the one that was written.
+    is_misread: bool,
     /// The node that crashed last and the records that were lost with it, until it boots again ([`Node::boot_again`]).
     pub(super) crashed: Option<(N, Vec<N::Record>)>,
 }
 
 impl<N: Node> Default for Records<N> {
     fn default() -> Self {
-        Records { durable: N::Durable::default(), folded: 0, unfolded: Vec::new(), crashed: None }
+        Records {
+            durable: N::Durable::default(),
+            folded: 0,
+            unfolded: Vec::new(),
+            is_misread: false,
+            crashed: None,
+        }
     }
 }
 
@@ -44,7 +54,17 @@ impl<N: Node> Records<N> {
     /// Returns what the node boots from. All records of a node that is down are durable.
     pub(super) fn fold(&mut self) -> &N::Durable {
         self.folded = self.written();
-        apply_all(&mut self.durable, &std::mem::take(&mut self.unfolded));
+        self.is_misread |= !apply_all::<N>(&mut self.durable, std::mem::take(&mut self.unfolded));
+        &self.durable
+    }
+
+    /// Folds as a part of the node's boot, where a failed assertion is a violation of the node.
+    pub(super) fn recover(&mut self) -> &N::Durable {
+        self.fold();
+        assert!(
+            !self.is_misread,
+            "`Node::expanded` does not return the record that `Node::shortened` was given"
+        );
         &self.durable
     }
 
@@ -71,7 +91,10 @@ impl<N: Node> Records<N> {
         if read.known == 0 {
             self.durable = N::Durable::default();
         }
-        (self.folded, self.unfolded) = (read.known, read.records);
+        // Records that agree keep their long form, so that the boot can compare their expansions with it.
+        if !verified || read.known != self.folded {
+            (self.folded, self.unfolded) = (read.known, read.records);
+        }
         Ok(ReadBack { records: Ok(self.written()), was_torn })
     }
 
@@ -80,18 +103,32 @@ impl<N: Node> Records<N> {
             return false;
         }
         if read.known == self.folded {
-            return read.records == self.unfolded;
+            let is_same = |(read, written): (&N::Record, &N::Record)| {
+                read == N::shortened(written).as_ref().unwrap_or(written)
+            };
+            return read.records.iter().zip(&self.unfolded).all(is_same);
         }
         read.known == 0 && {
             let mut durable = N::Durable::default();
-            apply_all(&mut durable, &read.records);
+            apply_all::<N>(&mut durable, read.records.clone());
             durable == *self.fold()
         }
     }
 }
 
-fn apply_all<D: Durable>(durable: &mut D, records: &[D::Record]) {
+/// Applies records in their long or short form. Returns whether each long one came back from its short form.
+fn apply_all<N: Node>(durable: &mut N::Durable, records: Vec<N::Record>) -> bool {
+    let mut are_same = true;
     for record in records {
-        durable.apply(record);
+        let expanded = match N::shortened(&record) {
+            Some(short) => {
+                let expanded = N::expanded(durable, short);
+                are_same &= expanded == record;
+                expanded
+            }
+            None => N::expanded(durable, record),
+        };
+        durable.apply(&expanded);
     }
+    are_same
 }

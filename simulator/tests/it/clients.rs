@@ -52,6 +52,33 @@ fn a_client_that_gives_up_leaves_its_call_unknown_and_is_replaced() {
 }
 
 #[test]
+fn a_client_that_keeps_its_id_goes_on_with_its_next_number() {
+    let mut config = Config { clients: 1, operations: 3, ..short(1) };
+    config.set_knob("client.keeps_id", "true").unwrap();
+    let outcome = run_with(config.clone(), Rules::with(&config, Bug::Silent), &mut Recording::default());
+    let calls: Vec<_> = outcome.calls.iter().map(|call| (call.client.0, call.number)).collect();
+    assert_eq!(calls[..3], [(1, 1), (1, 2), (1, 3)]);
+}
+
+#[test]
+fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
+    let (mut config, mut recording) = (Config { clients: 2, ..short(1) }, Recording::default());
+    config.set_knob("client.call.1", "100ms n2 anything").unwrap();
+    run_with(config.clone(), Rules::with(&config, Bug::Silent), &mut recording);
+    let tries = recording.steps().iter().filter_map(|step| match &step.what {
+        What::Called { caller, .. } if caller.client == ClientId(3) => {
+            Some((step.at.0 / 1_000_000, caller.via.0))
+        }
+        _ => None,
+    });
+    assert_eq!(tries.collect::<Vec<_>>(), (0..10).map(|nth| (100 + 400 * nth, 2)).collect::<Vec<_>>());
+    for (call, why) in [("1s n9 x", "the nodes are n1 to"), ("100% n1 x", "comes too late")] {
+        config.set_knob("client.call.1", call).unwrap();
+        assert!(config.check().unwrap_err().to_string().contains(why));
+    }
+}
+
+#[test]
 fn only_a_call_that_reached_no_node_failed_for_certain() {
     let mut recording = Recording::default();
     let mut config = short(1).with_faults(&[Fault::Loss]);

@@ -13,7 +13,7 @@ use synod_film::{Moment, Row};
 use synod_protocol::{
     Durable, Effect, Effects, Keys, Node, NodeId, Nodes, Observer, Place, Step, Violation, What,
 };
-use synod_simulator::Config;
+use synod_simulator::{Config, from_json};
 use synod_telemetry::trace_file::Header;
 
 use super::Holds;
@@ -72,6 +72,9 @@ impl<N: Node> Replicas<N> {
     pub(super) fn new(config: N::Config, holds: Box<dyn Holds<N>>, header: &Header) -> Self {
         let mut effects = Effects::default();
         effects.set_liars(&header.liars);
+        effects.set_thresholds(
+            from_json::<Config>(&header.config).map(|it| it.thresholds()).unwrap_or_default(),
+        );
         if header.config["real"] == true {
             effects.set_keys(Arc::new(Trusting));
         }

@@ -1,17 +1,22 @@
 //! Mutates a message in its JSON form, so that no algorithm needs code for it.
-use std::any::Any;
+use std::{
+    any::Any,
+    hash::{Hash, Hasher},
+};
 
 use serde_json::Value as Json;
 use synod_protocol::{
-    Effects, Node,
+    Digest, Effects, Node,
     liars::{Change, Mutation},
 };
 use synod_simulator::{Draws, Site, from_json};
 
-use crate::simulated::{Simulated, to_json};
+use crate::simulated::{Parts, Simulated, to_json};
 
 /// A change may not fit the type of the message, as -1 does not fit an unsigned number. So many parts are tried.
 const TRIES: u64 = 4;
+
+const MAX_EARLIER: usize = 512;
 
 /// The [`Mutate`](synod_protocol::liars::Mutate) function of an algorithm.
 pub(super) fn mutated<A: Simulated>(
@@ -20,9 +25,28 @@ pub(super) fn mutated<A: Simulated>(
     earlier: &dyn Any,
 ) -> Option<Box<dyn Any>> {
     let message: &<A::Node as Node>::Message = message.downcast_ref()?;
+    let mut liar = Effects::<A::Node>::default();
+    liar.set_place(rule.liar);
+    let sign = &|statement: &[u8]| liar.sign(statement);
+    if let Some(compose) = A::COMPOSE.filter(|_| rule.change == Change::COMPOSE) {
+        let mut content = Digest::new(0);
+        message.hash(&mut content);
+        let [strategy, draws] = [0, content.finish()].map(|key| Draws::new(rule.seed, Site::Swarm, key, 0));
+        let seen = earlier.downcast_ref::<Vec<_>>()?;
+        return Some(Box::new(compose(Parts {
+            liar: rule.liar,
+            original: message,
+            seen,
+            sign,
+            strategy,
+            draws,
+        })?));
+    }
     let mut others = Vec::new();
     if let Change::Earlier { .. } = rule.change {
-        for other in earlier.downcast_ref::<Vec<<A::Node as Node>::Message>>()? {
+        let earlier = earlier.downcast_ref::<Vec<<A::Node as Node>::Message>>()?;
+        // An algorithm that cannot compose may still be given a liar that keeps every message.
+        for other in &earlier[earlier.len().saturating_sub(MAX_EARLIER)..] {
             others.push(to_json(other).ok()?);
         }
     }
@@ -31,9 +55,7 @@ pub(super) fn mutated<A: Simulated>(
         let Ok(mut mutated) = from_json(&changed(&json, rule, nth, &others)?) else { continue };
         // One rule in four leaves the old signatures, which receivers must then refuse.
         if !rule.seed.is_multiple_of(4) {
-            let mut liar = Effects::<A::Node>::default();
-            liar.set_place(rule.liar);
-            A::signed_again(&mut mutated, rule.liar, &|statement| liar.sign(statement));
+            A::signed_again(&mut mutated, rule.liar, sign);
         }
         return Some(Box::new(mutated));
     }

@@ -1,8 +1,11 @@
 //! Fills a [`Subject`] with the functions that are compiled for one algorithm.
 use std::any::type_name;
 
+use synod_protocol::Node;
+
 use crate::{
     counterexample::{replay, search},
+    draw::with_thresholds,
     film, moves,
     simulated::{Simulated, facing, properties},
     stage,
@@ -22,7 +25,9 @@ impl Subject {
             tolerance: A::tolerance_under,
             liars: crate::liars::Traits::of::<A>(),
             check_load: |words| A::load(words).map(drop),
-            drawn_load: A::drawn_load,
+            drawn_load: |nodes, draws| {
+                with_thresholds(A::drawn_load(nodes, draws), <A::Node as Node>::THRESHOLDS, draws)
+            },
             node: |config| json::<A>(&facing::<A>(config, A::config(config.nodes))),
             drawn_node: |config| json::<A>(&drawn::<A>(config)),
             resized: |node, from, to| json::<A>(&resized::<A>(&typed::<A>(node), from, to)),

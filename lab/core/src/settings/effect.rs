@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// These settings are limits and timeouts, which a run need not reach.
-const BOUNDS: [&str; 7] = [
+const BOUNDS: [&str; 8] = [
     "operations",
     "safety",
     "max_steps",
@@ -17,6 +17,7 @@ const BOUNDS: [&str; 7] = [
     "liveness.within",
     "client.try_for",
     "client.give_up_after",
+    "client.keeps_id",
 ];
 
 /// The numbers of steps that are compared one by one. Most settings show within the first number, which saves the second.

@@ -1,5 +1,6 @@
 //! Describes an algorithm's Byzantine faults, and hides the liars from its invariants.
-use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Step, Violation};
+use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Signature, Step, Violation};
+use synod_simulator::Draws;
 
 /// The Byzantine faults that an algorithm tolerates. By default, it tolerates none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -8,6 +9,26 @@ pub struct Byzantine {
     pub tolerated: u32,
     /// These nodes are trusted, as a gateway for clients is. Nodes that [never fail](synod_simulator::Tolerance::spared) are trusted too.
     pub never_lie: Vec<NodeId>,
+}
+
+/// Returns the message that a liar sends in place of [`Parts::original`]; `None` sends the original.
+pub type Compose<M> = fn(Parts<'_, M>) -> Option<M>;
+
+/// The material from which a liar composes a message.
+#[non_exhaustive]
+pub struct Parts<'a, M> {
+    /// The identity of the liar.
+    pub liar: NodeId,
+    /// The message that the algorithm's own code is about to send.
+    pub original: &'a M,
+    /// Every message that the liar has sent or received, oldest first.
+    pub seen: &'a [M],
+    /// Signs a statement in the liar's name.
+    pub sign: &'a dyn Fn(&[u8]) -> Signature,
+    /// These draws are the same for each message of the run, so that a liar can keep to one strategy.
+    pub strategy: Draws,
+    /// These draws depend on the content of `original`.
+    pub draws: Draws,
 }
 
 /// Shows an observer only the steps and the states of correct nodes.

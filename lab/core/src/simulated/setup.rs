@@ -1,13 +1,13 @@
 //! Builds a simulation of an algorithm from its [`Simulated`] implementation.
 use std::cell::RefCell;
 
-use synod_protocol::{Algorithm, ConfigOf, Observer};
+use synod_protocol::{Algorithm, ClientId, ConfigOf, Observer};
 use synod_simulator::{
-    Config, ConfigError, Counting, DynObserver, Fault, Outcome, Scenario, ScenarioError, Simulation,
-    Vocabulary,
+    Config, ConfigError, Counting, DynObserver, Fault, Outcome, Scenario, ScenarioError, ScriptedCall,
+    Simulation, Vocabulary,
 };
 
-use super::{Simulated, watch};
+use super::{RequestOf, Simulated, watch};
 use crate::{load::Load, monitor::Clients};
 
 /// Reads a scenario, with the predicates and the kinds of messages of this algorithm.
@@ -44,7 +44,20 @@ pub fn simulation<'a, A: Simulated>(
 
 /// What clients ask in such a run.
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
-    A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats())
+    let load = A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats());
+    load.with_requests(scripted::<A>(config).unwrap_or_default())
+}
+
+/// Reads the requests of a scenario's calls.
+fn scripted<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
+    let mut requests = Vec::new();
+    for ScriptedCall { client, request, .. } in config.scripted_calls() {
+        let wrong = |examples| {
+            ConfigError::Nodes(format!("the call \"{request}\" is no request; examples: {examples}"))
+        };
+        requests.push((client, A::typed(client, &request).map_err(wrong)?));
+    }
+    Ok(requests)
 }
 
 /// Sets a simulation up with clients that ask what `load` says, and not what the configuration says.
@@ -60,6 +73,7 @@ pub fn simulation_of<'a, A: Simulated>(
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
     }
+    scripted::<A>(config)?;
     Ok(described::<A>(Simulation::new(config.clone(), node, load, observer)?))
 }
 

@@ -1,5 +1,6 @@
 //! Paxos and Multi-Paxos under the simulator and the model checker.
 use synod_lab_checks as checks;
+use synod_lab_core::Fault;
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
 
 mod clients;
@@ -19,6 +20,17 @@ fn the_scopes_of_paxos_are_as_pinned() {
 #[test]
 fn a_sweep_of_multi_paxos_holds() {
     checks::sweep_holds::<MultiPaxos>();
+}
+
+/// A disk holds a large snapshot in its short form, and a boot checks the expansion.
+#[test]
+fn small_thresholds_take_the_paths_of_a_large_state_also_for_clients_with_deadlines() {
+    let swept = |set: &[_]| checks::swept::<MultiPaxos>(12, &[Fault::Crash, Fault::Torn], set);
+    let deadlines = [("client.keeps_id", "true"), ("client.give_up_after", "100ms")];
+    let [small, usual] =
+        ["1", "default"].map(|size| swept(&[&deadlines[..], &[("threshold.large_bytes", size)]].concat()));
+    assert!(small.violated.is_empty() && small.undecided.is_empty(), "{:?}", small.violated);
+    assert_ne!(small.sometimes, usual.sometimes);
 }
 
 #[test]

@@ -1,0 +1,141 @@
+//! The settings of the simulator that are stored in [`Config::load`], because a new field of [`Config`] would break programs.
+use std::collections::BTreeMap;
+
+use synod_protocol::{ClientId, NodeId, Time};
+
+use super::{Config, ConfigError, KnobError};
+use crate::rate::{self, RATE, Rate};
+use crate::scenario::Moment;
+use crate::step_limit::MAX_STEPS;
+
+pub(crate) const KEEPS_ID: &str = "client.keeps_id";
+pub(crate) const CALL: &str = "client.call.";
+const THRESHOLD: &str = "threshold.";
+
+pub(super) struct Stored {
+    /// A name that ends with a dot stands for all names that begin with it.
+    name: &'static str,
+    /// This value removes the setting.
+    pub(super) unset: &'static str,
+    pub(super) due: &'static str,
+    /// Returns the text to store, if the value is valid.
+    pub(super) read: fn(&str) -> Option<String>,
+}
+
+const STORED: [Stored; 5] = [
+    Stored { name: RATE, unset: "none", due: rate::DUE, read: |it| Rate::parse(it).map(|_| it.to_owned()) },
+    Stored { name: MAX_STEPS, unset: "default", due: "a whole number", read: number },
+    Stored {
+        name: KEEPS_ID,
+        unset: "false",
+        due: "true or false",
+        read: |it| (it == "true").then(|| it.to_owned()),
+    },
+    Stored {
+        name: CALL,
+        unset: "none",
+        due: "a time, a node and a request: \"2s n5 leave\"",
+        read: |it| call(it).map(|_| it.to_owned()),
+    },
+    Stored {
+        name: THRESHOLD,
+        unset: "default",
+        due: "a whole number above 0, or default",
+        read: |it| number(it).filter(|it| it != "0"),
+    },
+];
+
+pub(super) fn find(name: &str) -> Option<&'static Stored> {
+    STORED.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
+}
+
+fn number(text: &str) -> Option<String> {
+    Some(text.replace('_', "").parse::<u64>().ok()?.to_string())
+}
+
+fn call(text: &str) -> Option<(Moment, NodeId, &str)> {
+    let (at, rest) = text.split_once(' ')?;
+    let (node, request) = rest.trim_start().split_once(' ')?;
+    let node = node.strip_prefix('n')?.parse().ok().filter(|node| *node > 0)?;
+    Some((Moment::parse(at)?, NodeId(node), request.trim()))
+}
+
+/// A call that a scenario makes. Its client makes no other call, and asks another node only if it is redirected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ScriptedCall {
+    /// The workload is asked for the first request of this client, and should return what `request` says.
+    pub client: ClientId,
+    pub at: Time,
+    pub via: NodeId,
+    /// The request in the algorithm's own notation.
+    pub request: String,
+}
+
+impl Config {
+    /// Returns the words of [`load`](Config::load) that describe what clients ask. The others are settings of the simulator.
+    pub fn workload(&self) -> BTreeMap<String, String> {
+        let mut words = self.load.clone();
+        words.retain(|name, _| find(name).is_none());
+        words
+    }
+
+    /// Says whether a client that gives a call up goes on under its id, with the next number (`client.keeps_id`).
+    pub fn clients_keep_ids(&self) -> bool {
+        self.load.get(KEEPS_ID).is_some_and(|value| value == "true")
+    }
+
+    /// Returns the calls of the settings `client.call.N`.
+    pub fn scripted_calls(&self) -> Vec<ScriptedCall> {
+        let calls = self.family(CALL).filter_map(|(_, text)| call(text));
+        let made = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
+            client: ClientId(self.clients.saturating_add(nth)),
+            at: Time::ZERO.after(at.of(self.safety)),
+            via,
+            request: request.to_owned(),
+        };
+        calls.zip(1..).map(made).collect()
+    }
+
+    /// Returns the values of the settings `threshold.NAME`.
+    pub fn thresholds(&self) -> Vec<(String, usize)> {
+        self.family(THRESHOLD)
+            .filter_map(|(name, size)| Some((name.to_owned(), size.parse().ok()?)))
+            .collect()
+    }
+
+    fn family(&self, prefix: &'static str) -> impl Iterator<Item = (&str, &str)> {
+        self.load.iter().filter_map(move |(name, value)| Some((name.strip_prefix(prefix)?, &**value)))
+    }
+
+    /// A replay file or a program may have stored any text.
+    pub(super) fn check_stored(&self) -> Result<(), ConfigError> {
+        for (name, value) in &self.load {
+            if let Some(Stored { due, .. }) = find(name).filter(|it| (it.read)(value).is_none()) {
+                return Err(KnobError::Value { name: name.clone(), value: value.clone(), due }.into());
+            }
+        }
+        for ScriptedCall { at, via, request, .. } in self.scripted_calls() {
+            let (nodes, safety) = (self.nodes, self.safety);
+            let why = match (via.0 > nodes, at >= Time::ZERO.after(safety)) {
+                (true, _) => format!("goes to {via}, and the nodes are n1 to n{nodes}"),
+                (_, true) => {
+                    format!("comes too late, because the faults end after {safety:?}; raise --sim-time")
+                }
+                _ => continue,
+            };
+            return Err(ConfigError::Nodes(format!("the call \"{request}\" {why}")));
+        }
+        Ok(())
+    }
+
+    /// Refuses a threshold that the algorithm does not have.
+    pub(crate) fn check_thresholds(&self, known: &[(&str, usize)]) -> Result<(), ConfigError> {
+        let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
+        let Some((name, _)) = self.family(THRESHOLD).find(|(name, _)| !names.contains(name)) else {
+            return Ok(());
+        };
+        let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+        Err(ConfigError::Nodes(format!("there is no threshold.{name}; this algorithm has {names}")))
+    }
+}
