@@ -1,15 +1,26 @@
 //! Normal-case operation (§4.2): pre-prepare, prepare, commit, and execution in the order of the numbers.
-use alloc::{collections::BTreeSet, vec, vec::Vec};
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec,
+    vec::Vec,
+};
 
-use synod_protocol::{NodeId, Seen, Shared, StateMachine};
+use synod_protocol::{ClientId, NodeId, Seen, Shared, StateMachine, weight};
 
 use super::{
-    Batch, Certified, Event, Invalid, Message, Outcome, Phase, Record, Replica, Reply, Request, Signed, Vote,
-    digest, node::Out,
+    Batch, Certified, Event, Invalid, Message, Outcome, Phase, Record, Replica, Reply, Request, Signed, Slot,
+    Vote, digest, node::Out, replica::Waiting,
 };
 
 /// A replica keeps at most this many requests that are not executed. The gateway sends a dropped one again.
 pub(super) const MOST_WAITING: usize = 1024;
+
+/// A request takes about this many bytes beside its command, most of them for its signature.
+const REQUEST_BYTES: usize = 256;
+
+pub(super) fn call<S: StateMachine>(request: &Signed<Request<S>>) -> (ClientId, u64) {
+    (request.body.client, request.body.number)
+}
 
 impl<S: StateMachine> Replica<S> {
     /// Replies again to an executed request, and keeps any other.
@@ -28,18 +39,25 @@ impl<S: StateMachine> Replica<S> {
             Seen::Latest(output) => self.reply(vec![Outcome { client, number, output: output.clone() }], out),
             Seen::Outdated => {}
             Seen::Never => {
-                self.waiting.retain(|other| other.body.client != client || other.body.number >= number);
-                let is_new = self.waiting.iter().all(|other| other.body.client != client);
-                let is_kept = is_new && self.waiting.len() < MOST_WAITING;
-                if is_kept {
-                    self.waiting.push_back(signed.clone());
-                }
+                let is_kept = self.keep(signed, out.threshold("waiting_requests", MOST_WAITING));
                 if is_kept || from == self.config.gateway() {
                     self.pass_on(signed, out);
                 }
             }
         }
         Ok(())
+    }
+
+    /// Returns whether the request is new and kept. A client's next call takes the place of its last one, so a client that gives up and
+    /// calls again neither loses its turn nor restarts the view timer.
+    fn keep(&mut self, request: &Signed<Request<S>>, limit: usize) -> bool {
+        let ((client, number), has_room) = (call(request), self.waiting.len() < limit.min(MOST_WAITING));
+        match self.waiting.iter_mut().find(|it| it.request.body.client == client) {
+            Some(earlier) if earlier.request.body.number < number => earlier.request = request.clone(),
+            None if has_room => self.waiting.push_back(Waiting { request: request.clone(), since: number }),
+            _ => return false,
+        }
+        true
     }
 
     pub(super) fn pass_on(&self, request: &Signed<Request<S>>, out: &mut Out<S>) {
@@ -51,11 +69,12 @@ impl<S: StateMachine> Replica<S> {
 
     /// The primary gives the next number to the oldest requests that have none.
     ///
-    /// The primary stays one checkpoint below its high water mark, because the backups may learn of a stable checkpoint later.
+    /// The primary stays one checkpoint below its high water mark, because the backups may learn of a stable checkpoint later. A primary
+    /// that lacks the state proposes nothing, because it cannot tell which requests are executed.
     ///
     /// Spec: Pbft!Propose
     pub(super) fn propose(&mut self, out: &mut Out<S>) {
-        while self.is_primary() && !self.waiting.is_empty() {
+        while self.is_primary() && !self.waiting.is_empty() && !self.lacks_state() {
             let (view, low) = (self.disk.view, self.disk.low_mark());
             let mut proposed = self.disk.log.iter().filter(|(_, slot)| slot.accepted_in(view).is_some());
             let seq = proposed.next_back().map_or(low, |(seq, _)| *seq).max(self.executed).saturating_add(1);
@@ -63,7 +82,7 @@ impl<S: StateMachine> Replica<S> {
             if is_beyond_window || seq - self.executed > self.config.in_flight {
                 return;
             }
-            let batch = self.next_batch();
+            let batch = self.next_batch(out);
             if batch.is_empty() {
                 return;
             }
@@ -75,13 +94,46 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    fn next_batch(&self) -> Batch<S> {
-        let call = |request: &Signed<Request<S>>| (request.body.client, request.body.number);
-        let open =
-            self.disk.log.range(self.executed + 1..).filter_map(|(_, slot)| slot.accepted_in(self.disk.view));
-        let numbered: BTreeSet<_> = open.flat_map(|(_, batch)| batch.iter().map(call)).collect();
-        let others = self.waiting.iter().filter(|request| !numbered.contains(&call(request)));
-        Shared::new(others.take(self.config.batch as usize).cloned().collect())
+    fn next_batch(&self, out: &Out<S>) -> Batch<S> {
+        let mut latest = BTreeMap::new();
+        for (client, number) in self.numbered() {
+            latest.entry(client).and_modify(|it: &mut u64| *it = number.max(*it)).or_insert(number);
+        }
+        let requests = self.waiting.iter().map(|it| &it.request);
+        let others = requests.filter(|it| latest.get(&it.body.client) < Some(&it.body.number));
+        Shared::new(self.fitting(others, out).cloned().collect())
+    }
+
+    /// Takes the requests that fit into one batch. The first one fits whatever its size.
+    fn fitting<'a>(
+        &self,
+        requests: impl Iterator<Item = &'a Signed<Request<S>>>,
+        out: &Out<S>,
+    ) -> impl Iterator<Item = &'a Signed<Request<S>>> {
+        let (limit, mut bytes) = (out.threshold("batch_bytes", self.config.batch_bytes()), 0);
+        requests.take(self.config.batch as usize).take_while(move |request| {
+            let is_first = bytes == 0;
+            bytes += REQUEST_BYTES + weight(&request.body.command);
+            is_first || bytes <= limit
+        })
+    }
+
+    /// Lists the calls in the accepted batches of this view, except in those that are executed.
+    fn numbered(&self) -> impl Iterator<Item = (ClientId, u64)> {
+        let open = self.disk.log.iter().filter_map(|(seq, slot)| {
+            let (vote, batch) = slot.accepted_in(self.disk.view)?;
+            (*seq > self.executed || slot.committed_digest() != Some(vote.body.digest)).then_some(batch)
+        });
+        open.flat_map(|batch| batch.iter().map(call))
+    }
+
+    /// Says whether each request of a batch gets its first number. Otherwise a lying primary could fill the window with copies of one
+    /// request, and the next view change would have to carry them all.
+    fn is_fresh(&self, batch: &Batch<S>) -> bool {
+        let calls: BTreeSet<_> = batch.iter().map(call).collect();
+        calls.len() == batch.len()
+            && calls.iter().all(|(client, number)| self.state.seen(*client, *number) == Seen::Never)
+            && !self.numbered().any(|other| calls.contains(&other))
     }
 
     /// A backup accepts one pre-prepare for each view and number, and tells all.
@@ -98,13 +150,18 @@ impl<S: StateMachine> Replica<S> {
             return Ok(());
         }
         Invalid::FutureView.unless(view == self.disk.view && !self.disk.is_changing)?;
-        Invalid::Malformed.unless(phase == Phase::Prepare && batch.len() <= self.config.batch as usize)?;
+        Invalid::Malformed
+            .unless(phase == Phase::Prepare && self.fitting(batch.iter(), out).count() == batch.len())?;
         signed.verify(signed.signer == self.config.primary(view), out)?;
         if let Some((accepted, _)) = self.disk.log.get(&seq).and_then(|slot| slot.accepted_in(view)) {
             return Invalid::Equivocation.unless(accepted.body.digest == claimed);
         }
         Invalid::Digest.unless(digest(batch) == claimed)?;
         batch.iter().try_for_each(|request| request.verify(request.signer == self.config.gateway(), out))?;
+        // A pre-prepare may arrive after its batch was executed, and others may still need this replica's votes for it.
+        let committed = self.disk.log.get(&seq).and_then(Slot::committed_digest);
+        Invalid::Malformed
+            .unless(committed.map_or_else(|| self.is_fresh(batch), |digest| digest == claimed))?;
         out.note(Event::Accepted { view, seq, digest: claimed });
         self.disk.write(Record::Accepted(signed.clone(), batch.clone()), out);
         self.count(signed.clone());
@@ -170,9 +227,18 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// A client that was served goes to the end of the queue, if it has called again in the meantime.
     pub(super) fn forget_executed_requests(&mut self) {
-        self.waiting
-            .retain(|request| self.state.seen(request.body.client, request.body.number) == Seen::Never);
+        let mut again = Vec::new();
+        self.waiting.retain(|Waiting { request, since }| {
+            let (client, latest) = call(request);
+            let is_served = self.state.seen(client, *since) != Seen::Never;
+            if is_served && self.state.seen(client, latest) == Seen::Never {
+                again.push(Waiting { request: request.clone(), since: latest });
+            }
+            !is_served
+        });
+        self.waiting.extend(again);
     }
 
     fn reply(&self, outcomes: Vec<Outcome<S>>, out: &mut Out<S>) {

@@ -1,9 +1,9 @@
 //! Garbage collection (§4.3): checkpoints, and the water marks that follow them.
 use alloc::{string::String, vec::Vec};
 
-use synod_protocol::{Replicated, Shared, StateMachine};
+use synod_protocol::{NodeId, Replicated, Shared, StateMachine};
 
-use super::{Certificate, Event, Invalid, Phase, Record, Replica, Vote, node::Out};
+use super::{Certificate, Event, Invalid, Phase, Record, Replica, Vote, node::Out, transfer::Fetching};
 use crate::merkle::{Hash, Tree};
 
 /// The digest of a state covers the number of its pieces, because a Merkle proof does not.
@@ -48,11 +48,18 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Takes a stable checkpoint from a replica that has answered this one's status.
-    pub(super) fn on_stable(&mut self, certificate: &Certificate, out: &mut Out<S>) -> Result<(), Invalid> {
-        if certificate.vote.seq > self.disk.low_mark() {
+    /// Takes a stable checkpoint from a replica that has answered this one's status. That replica keeps the state for it.
+    pub(super) fn on_stable(
+        &mut self,
+        from: NodeId,
+        certificate: &Certificate,
+        out: &mut Out<S>,
+    ) -> Result<(), Invalid> {
+        let may_move = !self.lacks_state() || self.fetching.may_start_again(from);
+        if certificate.vote.seq > self.disk.low_mark() && may_move {
             Invalid::Malformed.unless(certificate.vote.phase == Phase::Checkpoint)?;
             certificate.verify(&self.config, out)?;
+            self.fetching = Fetching::from(from);
             self.stabilize(certificate.clone(), out);
         }
         Ok(())
@@ -70,8 +77,7 @@ impl<S: StateMachine> Replica<S> {
         let low = self.disk.low_mark();
         self.votes.retain(|(seq, ..), _| *seq > low);
         self.trees.retain(|seq, _| self.disk.checkpoints.contains_key(seq));
-        self.fetched.clear();
-        self.fetch_from_another(out);
+        self.fetch_anew(out);
     }
 
     /// Restores the latest checkpoint on the disk, and counts this replica's votes for those that are not stable.

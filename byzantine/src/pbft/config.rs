@@ -9,7 +9,7 @@ use synod_protocol::NodeId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
     pub replicas: u32,
-    /// A batch has at most this many requests.
+    /// A batch has at most this many requests, and at most [`batch_bytes`](Config::batch_bytes).
     pub batch: u32,
     /// The primary proposes at most this many batches that it has not executed. Further requests wait, and form the next batch.
     pub in_flight: u64,
@@ -50,6 +50,12 @@ impl Config {
     /// Returns ⌈(n + f + 1) / 2⌉, so that two quorums share f + 1 replicas. The paper's 2f + 1 does that only if n = 3f + 1.
     pub fn quorum(&self) -> usize {
         (self.replicas as usize + self.f() + 1).div_ceil(2)
+    }
+
+    /// Returns the limit on the bytes of a batch with several requests. A new view has a quorum's copies of a window of batches, and real
+    /// nodes accept 64 MiB in a message.
+    pub fn batch_bytes(&self) -> usize {
+        (48 << 20) / (self.window as usize).saturating_mul(self.quorum()).max(1)
     }
 
     pub fn primary(&self, view: u64) -> NodeId {

@@ -33,6 +33,9 @@ impl<S: StateMachine> Gateway<S> {
     }
 
     /// Signs a call, and sends it to the replica that is probably the primary.
+    ///
+    /// If the client's last call is still unanswered, all replicas get the new one. Otherwise the backups would never hear of a client
+    /// whose deadline is shorter than `retransmit`.
     pub(super) fn on_call(&mut self, caller: Caller, command: &S::Command, out: &mut Out<S>) {
         let Caller { client, number, .. } = caller;
         if let Some(call) = self.open.get_mut(&client).filter(|call| call.caller.number >= number) {
@@ -41,7 +44,10 @@ impl<S: StateMachine> Gateway<S> {
         }
         let request = Request { client, number, command: command.clone() };
         let request = Signed::new(self.config.gateway(), request, out);
-        out.send(self.config.primary(self.view), Message::Request(request.clone()));
+        let (primary, to_all) = (self.config.primary(self.view), self.open.contains_key(&client));
+        for to in self.config.replica_ids().filter(|to| to_all || *to == primary) {
+            out.send(to, Message::Request(request.clone()));
+        }
         self.open.insert(client, Call { caller, request, retries_left: RETRIES, replies: BTreeMap::new() });
         self.wait_for(client, out);
     }

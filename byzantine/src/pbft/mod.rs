@@ -31,6 +31,7 @@ mod checkpoint;
 mod transfer;
 mod view_change;
 mod status;
+mod progress;
 mod watch;
 mod words;
 
@@ -45,4 +46,6 @@ pub use node::{Pbft, Timer, View};
 pub use record::{Disk, Record, Slot};
 pub use replica::Replica;
 pub use signed::{Certificate, Signed, Statement};
+#[doc(hidden)]
+pub use view_change::pre_prepares;
 pub use watch::{Facts, PROPERTIES, Watch};

@@ -44,6 +44,9 @@ impl<S: StateMachine> Node for Pbft<S> {
     type Durable = Disk<S>;
     type View = View;
 
+    const THRESHOLDS: &'static [(&'static str, usize)] =
+        &[("batch_bytes", 700), ("waiting_requests", 3), ("pieces_per_fetch", 4)];
+
     fn boot(id: NodeId, config: &Config, disk: Disk<S>, out: &mut Out<S>) -> Self {
         match config.is_replica(id) {
             true => Pbft::Replica(Box::new(Replica::boot(id, *config, disk, out))),

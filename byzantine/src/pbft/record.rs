@@ -10,6 +10,7 @@ use synod_protocol::{Durable, Shared, StateMachine};
 use super::{
     Batch, Certificate, Certified, NewView, Signed, Vote, message::seq_of, view_change::carried_over,
 };
+use crate::merkle::Hash;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -121,6 +122,10 @@ impl<S: StateMachine> Slot<S> {
     /// Returns the pre-prepare of this view.
     pub(super) fn accepted_in(&self, view: u64) -> Option<&(Signed<Vote>, Batch<S>)> {
         self.accepted.as_ref().filter(|(vote, _)| vote.body.view == view)
+    }
+
+    pub(super) fn committed_digest(&self) -> Option<Hash> {
+        self.committed.as_ref().map(|decided| decided.certificate.vote.digest)
     }
 
     pub(super) fn is_prepared_in(&self, view: u64) -> bool {

@@ -1,15 +1,12 @@
 //! A replica's state, its recovery, and the votes that it collects.
-use alloc::{
-    collections::{BTreeMap, VecDeque},
-    string::String,
-    vec::Vec,
-};
+use alloc::collections::{BTreeMap, VecDeque};
 
 use synod_protocol::{ClientId, NodeId, Replicated, Shared, Stable, StateMachine};
 
 use super::{
     Certificate, Config, Disk, Event, Invalid, Message, Phase, Request, Signed, Status, ViewChange, Vote,
     node::Out,
+    transfer::{Fetching, Offer},
 };
 use crate::merkle::Tree;
 
@@ -26,27 +23,34 @@ pub struct Replica<S: StateMachine> {
     pub(super) votes: BTreeMap<(u64, Phase, NodeId), Signed<Vote>>,
     /// Each replica's view change of the highest view.
     pub(super) view_changes: BTreeMap<NodeId, Shared<Signed<ViewChange<S>>>>,
-    /// The requests that are not executed yet, the oldest first, and at most one for each client.
-    pub(super) waiting: VecDeque<Signed<Request<S>>>,
+    /// The clients whose requests are not executed yet. The client that has waited longest is the first.
+    pub(super) waiting: VecDeque<Waiting<S>>,
     /// The reason why the view timer runs, if it does.
     pub(super) awaited: Option<Awaited>,
     /// The number of view changes since a request was last executed in an entered view.
     pub(super) failed_views: u32,
     /// The Merkle tree of each checkpoint on the disk.
     pub(super) trees: BTreeMap<u64, Shared<Tree>>,
-    /// The verified first pieces of the stable checkpoint, while the replica lacks its state.
-    pub(super) fetched: Vec<String>,
-    /// The replica that is asked for the next piece.
-    pub(super) source: NodeId,
-    /// The status, and the number of fetched pieces, when the status timer last fired.
-    pub(super) progress: Option<(Status, usize)>,
+    pub(super) fetching: Fetching,
+    /// The checkpoint that each lagging replica was last told of. It is kept, because that replica's transfer may outlast it.
+    pub(super) offered: BTreeMap<NodeId, Offer>,
+    /// The status when the status timer last fired.
+    pub(super) progress: Option<Status>,
     /// Since the status timer last fired, another replica has said that it is ahead.
     pub(super) is_behind: bool,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Waiting<S: StateMachine> {
+    /// The client's latest request.
+    pub(super) request: Signed<Request<S>>,
+    /// The client has waited since its call with this number. It is served once that call or a later one is executed.
+    pub(super) since: u64,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Awaited {
-    Request { view: u64, client: ClientId, number: u64 },
+    Request { view: u64, client: ClientId, since: u64 },
     NewView(u64),
 }
 
@@ -69,8 +73,8 @@ impl<S: StateMachine> Replica<S> {
             awaited: None,
             failed_views: 0,
             trees: BTreeMap::new(),
-            fetched: Vec::new(),
-            source: id,
+            fetching: Fetching::from(NodeId(id.0 % config.replicas + 1)),
+            offered: BTreeMap::new(),
             progress: None,
             is_behind: false,
         };
@@ -100,7 +104,7 @@ impl<S: StateMachine> Replica<S> {
             Message::NewView(new_view) => self.on_new_view(new_view, out)?,
             Message::Status(status) => self.on_status(from, *status, out),
             Message::Decided(decided) => self.on_decided(decided, out)?,
-            Message::Stable(certificate) => self.on_stable(certificate, out)?,
+            Message::Stable(certificate) => self.on_stable(from, certificate, out)?,
             Message::Fetch { seq, index } => self.on_fetch(from, *seq, *index, out),
             Message::Piece(piece) => self.on_piece(piece, out)?,
             Message::Reply(_) => return Err(Invalid::Malformed),

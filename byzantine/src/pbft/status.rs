@@ -3,7 +3,9 @@
 //! A replica that makes no progress says where it stands, and the others send what it lacks.
 use synod_protocol::{NodeId, StateMachine};
 
-use super::{Certified, Invalid, Message, Phase, Replica, Status, Timer, digest, node::Out};
+use super::{
+    Certified, Invalid, Message, Phase, Replica, Status, Timer, digest, node::Out, transfer::Transfer,
+};
 
 impl<S: StateMachine> Replica<S> {
     pub(super) fn set_status_timer(&self, out: &mut Out<S>) {
@@ -14,15 +16,18 @@ impl<S: StateMachine> Replica<S> {
     ///
     /// A backup also repeats the request that it times, because the gateway may have given up before this primary heard of it.
     pub(super) fn on_status_timeout(&mut self, out: &mut Out<S>) {
-        let progress = Some((self.status(), self.fetched.len()));
-        if core::mem::take(&mut self.is_behind) || progress == self.progress {
-            self.send_to_others(&Message::Status(self.status()), out);
-            self.fetch_from_another(out);
+        let (status, is_behind) = (self.status(), core::mem::take(&mut self.is_behind));
+        let asks = match self.lacks_state() {
+            true => self.fetch_again(out) == Transfer::Stalled,
+            false => is_behind || self.progress == Some(status),
+        };
+        if asks {
+            self.send_to_others(&Message::Status(status), out);
         }
         if let Some(oldest) = self.waiting.front().filter(|_| !self.disk.is_changing) {
-            self.pass_on(oldest, out);
+            self.pass_on(&oldest.request, out);
         }
-        self.progress = progress;
+        self.progress = Some(status);
         self.set_status_timer(out);
     }
 
@@ -30,6 +35,7 @@ impl<S: StateMachine> Replica<S> {
     /// stalling, by feeding it old certificates one at a time. Asking at once would let a liar's false status start an endless exchange.
     pub(super) fn on_status(&mut self, from: NodeId, theirs: Status, out: &mut Out<S>) {
         self.is_behind |= (self.disk.low_mark(), self.executed) < (theirs.stable, theirs.executed);
+        self.offer_state(from, theirs);
         let (view, is_changing) = (self.disk.view, self.disk.is_changing);
         if let Some(stable) = self.disk.stable.as_ref().filter(|stable| stable.vote.seq > theirs.stable) {
             out.send(from, Message::Stable(stable.clone()));

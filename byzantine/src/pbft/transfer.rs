@@ -1,67 +1,164 @@
-//! State transfer (§4.3). A replica below the stable checkpoint fetches that state piece by piece.
+//! State transfer (§4.3). A replica below the stable checkpoint fetches that state in pieces.
 //!
 //! Each piece comes with a Merkle proof against the digest that a quorum has signed. A liar's piece is therefore refused at once, and
 //! the pieces may come from different replicas.
+//!
+//! Under load, later checkpoints become stable during a transfer. Three rules make it end all the same, and in time to follow the log:
+//!
+//! 1. A replica that tells another of its checkpoint keeps that state, until the other sends its next status.
+//! 2. A replica whose transfer moves sends no status, and takes no later checkpoint.
+//! 3. One request fetches many pieces.
+use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use core::mem;
 
 use synod_protocol::{NodeId, Shared, StateMachine};
 
 use super::{
-    Event, Invalid, Message, Piece, Record, Replica,
+    Event, Invalid, Message, Piece, Record, Replica, Status,
     checkpoint::{restored, state_digest},
     node::Out,
 };
-use crate::merkle::{leaf_hash, verify_inclusion};
+use crate::merkle::{Tree, leaf_hash, verify_inclusion};
 
+/// The answer to one request has about this many bytes, in at most this many pieces.
+const FETCH_BYTES: u32 = 2 << 20;
+const MAX_PIECES_PER_FETCH: u32 = 256;
+
+/// The transfer of the stable checkpoint, while the replica lacks its state.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Fetching {
+    /// The replica that is asked for pieces.
+    source: NodeId,
+    /// A piece has arrived since `source` was chosen.
+    has_answered: bool,
+    /// A piece has arrived since the status timer last fired.
+    has_moved: bool,
+    /// The verified pieces up to the first gap, and those that have overtaken a missing one.
+    pieces: Vec<String>,
+    ahead: BTreeMap<u64, String>,
+    /// The index behind the pieces that were last asked for.
+    asked_until: u64,
+}
+
+/// The number of a checkpoint, its Merkle tree and its pieces.
+pub(super) type Offer = (u64, Shared<Tree>, Shared<Vec<String>>);
+
+#[derive(PartialEq, Eq)]
+pub(super) enum Transfer {
+    Moving,
+    Stalled,
+}
+
+impl Fetching {
+    pub(super) fn from(source: NodeId) -> Fetching {
+        let (pieces, ahead) = (Vec::new(), BTreeMap::new());
+        Fetching { source, has_answered: false, has_moved: false, pieces, ahead, asked_until: 0 }
+    }
+
+    /// Only the source may name a later checkpoint, and only instead of sending pieces. Otherwise a liar could restart the transfer for ever.
+    pub(super) fn may_start_again(&self, from: NodeId) -> bool {
+        from == self.source && !self.has_answered
+    }
+}
+
+/// The side that fetches.
 impl<S: StateMachine> Replica<S> {
     pub(super) fn lacks_state(&self) -> bool {
         self.executed < self.disk.low_mark()
     }
 
-    /// Asks the next replica in turn, because the last one may be down, behind, or a liar.
-    pub(super) fn fetch_from_another(&mut self, out: &mut Out<S>) {
+    pub(super) fn fetch_anew(&mut self, out: &mut Out<S>) {
+        self.fetching = Fetching::from(self.fetching.source);
         if self.lacks_state() {
-            let next = |node: NodeId| NodeId(node.0 % self.config.replicas + 1);
-            self.source = if next(self.source) == self.id { next(self.id) } else { next(self.source) };
             self.fetch(out);
         }
     }
 
-    fn fetch(&self, out: &mut Out<S>) {
-        out.send(self.source, Message::Fetch { seq: self.disk.low_mark(), index: self.fetched.len() as u64 });
+    /// Asks again for what is missing. If nothing has arrived since the last time, the next replica in turn is asked, because the last
+    /// one may be down, behind, or a liar.
+    pub(super) fn fetch_again(&mut self, out: &mut Out<S>) -> Transfer {
+        let has_moved = mem::take(&mut self.fetching.has_moved);
+        if !has_moved {
+            let next = |node: NodeId| NodeId(node.0 % self.config.replicas + 1);
+            let source = next(self.fetching.source);
+            self.fetching.source = if source == self.id { next(source) } else { source };
+            self.fetching.has_answered = false;
+        }
+        self.fetch(out);
+        if has_moved { Transfer::Moving } else { Transfer::Stalled }
     }
 
-    pub(super) fn on_fetch(&self, from: NodeId, seq: u64, index: u64, out: &mut Out<S>) {
-        if let (Some(tree), Some(pieces)) = (self.trees.get(&seq), self.disk.checkpoints.get(&seq))
-            && let Some(proof) = tree.inclusion_proof(index)
-        {
-            let (count, root, text) = (tree.size(), tree.root(), pieces[index as usize].clone());
-            out.send(from, Message::Piece(Piece { seq, index, count, root, proof, text }));
-        }
+    fn fetch(&mut self, out: &mut Out<S>) {
+        let index = self.fetching.pieces.len() as u64;
+        self.fetching.asked_until = index.saturating_add(self.pieces_per_fetch(out));
+        out.send(self.fetching.source, Message::Fetch { seq: self.disk.low_mark(), index });
+    }
+
+    fn pieces_per_fetch(&self, out: &Out<S>) -> u64 {
+        let usual = (FETCH_BYTES / self.config.piece_bytes.max(1)).clamp(1, MAX_PIECES_PER_FETCH);
+        out.threshold("pieces_per_fetch", usual as usize) as u64
     }
 
     /// Spec: Pbft!Install
     pub(super) fn on_piece(&mut self, piece: &Piece, out: &mut Out<S>) -> Result<(), Invalid> {
         let Piece { seq, index, count, root, ref proof, ref text } = *piece;
-        let is_next = self.lacks_state() && seq == self.disk.low_mark() && index == self.fetched.len() as u64;
-        let Some(digest) = self.disk.stable.as_ref().filter(|_| is_next).map(|stable| stable.vote.digest)
+        let is_missing =
+            index >= self.fetching.pieces.len() as u64 && !self.fetching.ahead.contains_key(&index);
+        let is_wanted = self.lacks_state() && seq == self.disk.low_mark() && is_missing;
+        let Some(digest) = self.disk.stable.as_ref().filter(|_| is_wanted).map(|stable| stable.vote.digest)
         else {
             return Ok(());
         };
         Invalid::Digest.unless(state_digest(count, root) == digest)?;
         Invalid::Digest.unless(verify_inclusion(leaf_hash(text.as_bytes()), index, count, proof, root))?;
-        self.fetched.push(text.clone());
-        if index + 1 < count {
-            self.fetch(out);
+        let Fetching { has_answered, has_moved, pieces, ahead, asked_until, .. } = &mut self.fetching;
+        (*has_answered, *has_moved) = (true, true);
+        ahead.insert(index, text.clone());
+        while let Some(next) = ahead.remove(&(pieces.len() as u64)) {
+            pieces.push(next);
+        }
+        if (pieces.len() as u64) < count {
+            if pieces.len() as u64 >= *asked_until {
+                self.fetch(out);
+            }
             return Ok(());
         }
-        let pieces = mem::take(&mut self.fetched);
+        let pieces = mem::take(pieces);
         (self.state, self.executed) = (restored(&pieces).ok_or(Invalid::Malformed)?, seq);
         self.plant_tree(seq, &pieces);
         out.note(Event::Installed { seq, digest, pieces: count });
         self.disk.write(Record::Checkpointed(seq, Shared::new(pieces)), out);
         self.forget_executed_requests();
         self.follow_low_mark(out);
+        // By the next tick, the others may have cut the batches after this state from their logs.
+        self.execute(out);
+        self.send_to_others(&Message::Status(self.status()), out);
         Ok(())
+    }
+}
+
+/// The side that has the state.
+impl<S: StateMachine> Replica<S> {
+    /// Keeps the state that the other replica is about to fetch, if it needs one.
+    pub(super) fn offer_state(&mut self, to: NodeId, theirs: Status) {
+        let seq = self.disk.low_mark();
+        match self.trees.get(&seq).zip(self.disk.checkpoints.get(&seq)).filter(|_| theirs.executed < seq) {
+            Some((tree, pieces)) => self.offered.insert(to, (seq, tree.clone(), pieces.clone())),
+            None => self.offered.remove(&to),
+        };
+    }
+
+    pub(super) fn on_fetch(&self, from: NodeId, seq: u64, first: u64, out: &mut Out<S>) {
+        let offered =
+            self.offered.get(&from).filter(|it| it.0 == seq).map(|(_, tree, pieces)| (tree, pieces));
+        let Some((tree, pieces)) = self.trees.get(&seq).zip(self.disk.checkpoints.get(&seq)).or(offered)
+        else {
+            return;
+        };
+        for index in first..first.saturating_add(self.pieces_per_fetch(out)) {
+            let Some(proof) = tree.inclusion_proof(index) else { return };
+            let (count, root, text) = (tree.size(), tree.root(), pieces[index as usize].clone());
+            out.send(from, Message::Piece(Piece { seq, index, count, root, proof, text }));
+        }
     }
 }

@@ -31,7 +31,8 @@ pub(super) fn carried_over<S: StateMachine>(
     (stable, (seq_of(stable)..last).map(|before| (before + 1, batch(before + 1))).collect())
 }
 
-fn pre_prepares<S: StateMachine>(
+/// Returns the statements that the primary of a new view has to sign.
+pub fn pre_prepares<S: StateMachine>(
     view: u64,
     changes: &[SignedChange<S>],
 ) -> impl Iterator<Item = Vote> + use<S> {
@@ -40,7 +41,8 @@ fn pre_prepares<S: StateMachine>(
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// A backup times its oldest request, so that a primary cannot starve one client by serving others.
+    /// A backup times the client that has waited longest, so that a primary cannot starve one client by serving others. The timer
+    /// starts again only when that client is served (§4.4).
     ///
     /// A replica times a new view only once a quorum has asked for it or for a later one. One that is cut off therefore stays in the
     /// next view, and does not run ahead. The timeout doubles, so that some view lasts long enough.
@@ -54,7 +56,7 @@ impl<S: StateMachine> Replica<S> {
             // lying primary could reset all timers for ever, by leaving each backup in turn behind a checkpoint.
             let oldest = self.waiting.front().filter(|_| !self.is_primary());
             oldest
-                .map(|it| Awaited::Request { view, client: it.body.client, number: it.body.number })
+                .map(|it| Awaited::Request { view, client: it.request.body.client, since: it.since })
                 .filter(|it| !self.lacks_state() || self.awaited == Some(*it))
         };
         if awaited != self.awaited {

@@ -6,7 +6,12 @@ use alloc::{
 
 use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, StateMachine, Step, Violation, What};
 
-use super::{Message, NewView, Pbft, Phase, Record, Replica, Vote, agreement::MOST_WAITING, message::seq_of};
+use super::{
+    Certificate, Config, Message, NewView, Pbft, Phase, Record, Replica, Vote,
+    agreement::{MOST_WAITING, call},
+    message::seq_of,
+    progress::{CATCHES_UP, NO_STARVATION, PRIMARY_STAYS, Progress},
+};
 use crate::merkle::{Hash, Tree};
 
 const AGREEMENT: &str = "Agreement";
@@ -15,9 +20,23 @@ const SURVIVES: &str = "Commits Survive View Changes";
 const EQUAL_STATES: &str = "Equal Checkpoints";
 const VOTES_ONCE: &str = "No Correct Replica Votes Twice";
 const BOUNDED: &str = "Memory Is Bounded";
+const NO_COPIES: &str = "Stored Bytes Follow The Requests";
+const PROVEN: &str = "Every Record Has Its Proof";
 
 /// The names of the invariants. The first four are those of [`Facts`].
-pub const PROPERTIES: &[&str] = &[AGREEMENT, ONE_PER_VIEW, SURVIVES, EQUAL_STATES, VOTES_ONCE, BOUNDED];
+pub const PROPERTIES: &[&str] = &[
+    AGREEMENT,
+    ONE_PER_VIEW,
+    SURVIVES,
+    EQUAL_STATES,
+    VOTES_ONCE,
+    BOUNDED,
+    NO_COPIES,
+    PROVEN,
+    NO_STARVATION,
+    PRIMARY_STAYS,
+    CATCHES_UP,
+];
 
 /// All that correct replicas have written down, also what they have since cut from their logs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -29,7 +48,11 @@ pub struct Facts {
     checkpoints: BTreeMap<u64, Hash>,
 }
 
-fn require(holds: bool, property: &'static str, story: core::fmt::Arguments<'_>) -> Result<(), Violation> {
+pub(super) fn require(
+    holds: bool,
+    property: &'static str,
+    story: core::fmt::Arguments<'_>,
+) -> Result<(), Violation> {
     if holds { Ok(()) } else { Err(Violation::new(property, format!("{story}"))) }
 }
 
@@ -112,6 +135,7 @@ pub struct Watch<S: StateMachine> {
     correct: BTreeSet<NodeId>,
     /// The votes of correct replicas that have reached somebody.
     votes: BTreeMap<(NodeId, Phase, u64, u64), Hash>,
+    progress: Progress,
 }
 
 impl<S: StateMachine> Default for Watch<S> {
@@ -121,17 +145,32 @@ impl<S: StateMachine> Default for Watch<S> {
             disks: BTreeMap::new(),
             correct: BTreeSet::new(),
             votes: BTreeMap::new(),
+            progress: Progress::default(),
         }
     }
 }
 
 impl<S: StateMachine> Observer<Pbft<S>> for Watch<S> {
     fn observe(&mut self, step: &Step<'_, Pbft<S>>, nodes: Nodes<'_, Pbft<S>>) -> Result<(), Violation> {
-        let Place::Node(id) = step.place else { return Ok(()) };
+        let Place::Node(id) = step.place else { return self.progress.observe(step, nodes, true) };
+        self.check_safety(id, step, nodes)?;
+        self.progress.observe(step, nodes, self.disks[&id].1.is_empty())
+    }
+}
+
+impl<S: StateMachine> Watch<S> {
+    fn check_safety(
+        &mut self,
+        id: NodeId,
+        step: &Step<'_, Pbft<S>>,
+        nodes: Nodes<'_, Pbft<S>>,
+    ) -> Result<(), Violation> {
+        let replica = nodes.get(id).and_then(Pbft::replica);
         let (synced, unsynced) = self.disks.entry(id).or_default();
         for effect in step.what.effects() {
             if let Effect::Persist(record) = effect {
                 unsynced.push_back(record.clone());
+                replica.map_or(Ok(()), |replica| has_no_copies(replica, record))?;
             }
         }
         match &step.what {
@@ -142,6 +181,7 @@ impl<S: StateMachine> Observer<Pbft<S>> for Watch<S> {
                 {
                     *synced += 1;
                     self.facts.add(id, &record)?;
+                    replica.map_or(Ok(()), |replica| is_proven(id, &replica.config, &record))?;
                 }
                 if let What::Crashed { .. } = step.what {
                     unsynced.clear();
@@ -159,12 +199,59 @@ impl<S: StateMachine> Observer<Pbft<S>> for Watch<S> {
                         format_args!("{from} sends {phase:?} {}, and for {other:?}", vote.body),
                     )?;
                 }
-                return nodes.get(id).and_then(Pbft::replica).map_or(Ok(()), is_bounded);
+                return replica.map_or(Ok(()), is_bounded);
             }
             _ => {}
         }
         Ok(())
     }
+}
+
+/// Checks that the right replicas have signed what a record rests on. A missing check in a handler shows here long before two replicas disagree.
+fn is_proven<S: StateMachine>(id: NodeId, config: &Config, record: &Record<S>) -> Result<(), Violation> {
+    let is_quorum = |signers: BTreeSet<NodeId>| signers.len() >= config.quorum();
+    let is_certified =
+        |it: &Certificate| is_quorum(it.signatures.iter().map(|(signer, _)| *signer).collect());
+    let (holds, what) = match record {
+        Record::Accepted(vote, _) => {
+            (vote.signer == config.primary(vote.body.view), "accepts a batch that is not the primary's")
+        }
+        Record::Prepared(it) | Record::Stable(it) => {
+            (is_certified(it), "stores a certificate without a quorum")
+        }
+        Record::Committed(it) => (is_certified(&it.certificate), "commits without a quorum"),
+        Record::Entered(new_view) => {
+            let NewView { view, view_changes, .. } = &new_view.body;
+            let changes = view_changes.iter().filter(|change| change.body.view == *view);
+            let mut prepared = view_changes.iter().flat_map(|change| &change.body.prepared);
+            let holds = new_view.signer == config.primary(*view)
+                && is_quorum(changes.map(|change| change.signer).collect())
+                && prepared.all(|it| is_certified(&it.certificate));
+            (
+                holds,
+                "enters a view without its primary's signature, or without a quorum of valid view changes",
+            )
+        }
+        Record::Checkpointed(..) | Record::LeftFor(_) => return Ok(()),
+    };
+    require(holds, PROVEN, format_args!("{id} {what}"))
+}
+
+/// A replica's log has each request of a batch that it accepts once in that view, so no primary can make the log outgrow what clients sent.
+fn has_no_copies<S: StateMachine>(replica: &Replica<S>, record: &Record<S>) -> Result<(), Violation> {
+    let Record::Accepted(vote, batch) = record else { return Ok(()) };
+    let (id, Vote { view, seq, .. }, log) = (replica.id, vote.body, &replica.disk.log);
+    // A batch that is already committed has been checked by others.
+    if log.get(&seq).is_none_or(|slot| slot.committed.is_some()) {
+        return Ok(());
+    }
+    let calls: BTreeSet<_> = batch.iter().map(call).collect();
+    let stored = log.values().filter_map(|slot| slot.accepted_in(view)).flat_map(|(_, batch)| batch.iter());
+    let (copies, requests) = (stored.filter(|it| calls.contains(&call(it))).count(), calls.len());
+    let story = format_args!(
+        "{id} accepts #{seq} in view {view}, and then stores {copies} copies of its {requests} requests"
+    );
+    require(copies == requests, NO_COPIES, story)
 }
 
 /// Each number in the window has a slot and three votes of each replica, and each replica has one view change.

@@ -6,6 +6,8 @@ use synod_protocol::{
     Answer, Caller, ClientId, Effects, Message as _, NodeId, Shared, StateMachine, by_hand,
 };
 
+mod progress;
+
 /// Appends digits, so that the result shows the order of all commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Digits(u64);
@@ -150,6 +152,9 @@ fn invalid_messages_are_ignored_and_counted() {
     let mut one_invalid = certified(commit, &[1, 2, 4], 7);
     one_invalid.certificate.signatures[1].1 = signed(1, commit).signature;
     let unsigned = Shared::new(vec![signed(1, Request { client: ClientId(7), number: 1, command: 7 })]);
+    let new_view = |view_changes| {
+        Message::NewView(Shared::new(signed(1, NewView { view: 4, view_changes, pre_prepares: Vec::new() })))
+    };
     let cases = [
         (Message::Vote(Signed { signer: NodeId(2), ..signed(1, commit) }), Invalid::Signature),
         (Message::Vote(signed(5, commit)), Invalid::Signer),
@@ -161,6 +166,8 @@ fn invalid_messages_are_ignored_and_counted() {
             Message::PrePrepare(signed(1, Vote { digest: digest(&unsigned), ..prepare }), unsigned),
             Invalid::Signer,
         ),
+        (new_view(Vec::new()), Invalid::NoQuorum),
+        (new_view([1, 2, 4].map(|id| view_change(id, 3, Vec::new())).into()), Invalid::Malformed),
         (Message::Decided(certified(commit, &[1, 1, 2], 7)), Invalid::RepeatedSigner),
         (Message::Decided(certified(commit, &[1, 2], 7)), Invalid::NoQuorum),
         (Message::Decided(certified(commit, &[1, 2, 4], 8)), Invalid::Digest),

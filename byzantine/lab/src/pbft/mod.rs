@@ -10,7 +10,7 @@ use synod_simulator::{Disagreement, Draws, KnobError, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
 use crate::{
-    Byzantine, Invariants, Simulated, Usual,
+    Byzantine, Compose, Invariants, Simulated, Usual,
     comparison::{Replicates, Victim},
     film::{Captions, Described, Holds},
     key_value,
@@ -18,6 +18,7 @@ use crate::{
     promise::Promise,
 };
 
+mod liar;
 mod situations;
 mod shown;
 mod scopes;
@@ -67,7 +68,7 @@ impl Simulated for Pbft {
     }
 
     fn drawn_load(_: u32, draws: &mut Draws) -> Words {
-        key_value::drawn(draws)
+        key_value::drawn_with_deadlines(draws)
     }
 
     fn promise() -> Promise<PbftNode> {
@@ -121,6 +122,8 @@ impl Simulated for Pbft {
         }
     }
 
+    const COMPOSE: Option<Compose<Message<Store>>> = Some(liar::composed);
+
     fn is_favourite(node: &PbftNode) -> bool {
         node.replica().is_some_and(pbft::Replica::is_primary)
     }
@@ -134,7 +137,7 @@ impl Simulated for Pbft {
             window: checkpoint_every * pick([2, 3, 4]),
             batch: pick([1, 4, 16]) as u32,
             in_flight: pick([1, 2, 8]),
-            piece_bytes: pick([200, 1024, 1 << 16]) as u32,
+            piece_bytes: pick([40, 200, 1 << 16]) as u32,
             view_timeout: Duration::from_millis(pick([200, 500, 500])),
             ..Self::config(nodes)
         }

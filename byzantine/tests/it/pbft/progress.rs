@@ -1,0 +1,87 @@
+//! Progress with impatient clients, under load, and beside a primary that wastes space.
+use std::{collections::BTreeMap, time::Duration};
+
+use synod_protocol::Effect;
+
+use super::*;
+
+/// §4.4. The primary is down, and one client goes on to its next call after each deadline. Each timer fires as early as it may.
+#[test]
+fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
+    for deadline_ms in [100, 400, 1000] {
+        let (mut cluster, mut due) = (cluster(), BTreeMap::new());
+        cluster.crash(1);
+        for ms in (0..4_000).step_by(10) {
+            let now = Duration::from_millis(ms);
+            if ms % deadline_ms == 0 {
+                cluster.call(5, 1, ms / deadline_ms + 1, 1);
+            }
+            cluster.deliver();
+            for done in std::mem::take(&mut cluster.told) {
+                for effect in done.effects {
+                    match effect {
+                        Effect::SetTimer(timer, after) => {
+                            _ = due.insert((done.node.0, timer), now + after.start)
+                        }
+                        Effect::CancelTimer(timer) => _ = due.remove(&(done.node.0, timer)),
+                        _ => {}
+                    }
+                }
+            }
+            let rung = due.extract_if(.., |(id, _), at| *id != 1 && *at <= now);
+            rung.for_each(|((id, timer), _)| cluster.fire(id, timer));
+        }
+        let answered = cluster.answers.len() as u64;
+        assert!(answered >= 3_000 / deadline_ms, "{answered} answers with a deadline of {deadline_ms} ms");
+        assert_eq!(status(&cluster, 3).view, 1);
+    }
+}
+
+fn proposal(seq: u64, digits: &[u64]) -> Message<Digits> {
+    let batch = Shared::new(digits.iter().map(|digit| batch(*digit)[0].clone()).collect());
+    Message::PrePrepare(
+        signed(1, Vote { phase: Phase::Prepare, view: 0, seq, digest: digest(&batch) }),
+        batch,
+    )
+}
+
+#[test]
+fn a_backup_refuses_a_request_that_is_repeated_or_numbered_or_executed() {
+    let mut cluster = cluster();
+    call(&mut cluster, 7);
+    assert_eq!(refusal(&mut cluster, proposal(3, &[8])), None);
+    for digits in [&[9, 9][..], &[9, 8], &[9, 7]] {
+        assert_eq!(refusal(&mut cluster, proposal(4, digits)), Some(Invalid::Malformed), "{digits:?}");
+    }
+    assert_eq!(refusal(&mut cluster, proposal(4, &[9, 6])), None);
+}
+
+#[test]
+fn a_batch_is_bounded_in_bytes_and_a_large_request_travels_alone() {
+    // So large a window leaves each batch fewer bytes than one request has.
+    let mut cluster =
+        Cluster::with(Config { window: 100_000, in_flight: 1, ..Config::new(4) }, 5, |_| Ok(()));
+    (1..=3).for_each(|digit| _ = cluster.call(5, digit as u32, 1, digit));
+    cluster.deliver();
+    assert_eq!((cluster.answers.len(), status(&cluster, 3).executed), (3, 3));
+    assert_eq!(refusal(&mut cluster, proposal(4, &[8, 9])), Some(Invalid::Malformed));
+}
+
+/// §4.3. Two more checkpoints become stable before the request for pieces arrives.
+#[test]
+fn a_state_transfer_ends_although_later_checkpoints_become_stable() {
+    let mut cluster = cluster();
+    cluster.isolate(3);
+    (1..=5).for_each(|digit| _ = call(&mut cluster, digit));
+    cluster.heal();
+    stall(&mut cluster, 3);
+    let is_no_fetch = |it: &by_hand::Envelope<Message<Digits>>| it.message.kind() != "Fetch";
+    cluster.deliver_if(is_no_fetch);
+    for digit in 6..=8 {
+        cluster.call(5, digit as u32, 1, digit);
+        cluster.deliver_if(is_no_fetch);
+    }
+    assert_eq!((status(&cluster, 1).stable, status(&cluster, 3).stable), (8, 4));
+    cluster.deliver();
+    assert_eq!(cluster.node(3).replica().unwrap().state().state_machine(), &Digits(12_345_678));
+}
