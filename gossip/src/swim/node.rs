@@ -1,5 +1,8 @@
 //! A member: its state, and the dispatch of its inputs.
-use alloc::{collections::BTreeMap, vec::Vec};
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
 use core::time::Duration;
 
 use synod_protocol::{Caller, Effects, Node, NodeId, Stable};
@@ -20,6 +23,8 @@ pub struct Swim {
     pub(super) periods: u64,
     /// The members that the current round has yet to probe.
     pub(super) unprobed: Vec<NodeId>,
+    /// The addresses that the current round has left out, because they were not listed. It takes them in if they join.
+    pub(super) skipped: BTreeSet<NodeId>,
     pub(super) unanswered: Option<Unanswered>,
     /// There is an entry for each suspect, and for nobody else.
     pub(super) suspicions: BTreeMap<NodeId, Suspicion>,
@@ -80,6 +85,7 @@ impl Node for Swim {
             members: Members::new(config.addresses),
             periods: 0,
             unprobed: Vec::new(),
+            skipped: BTreeSet::new(),
             unanswered: None,
             suspicions: BTreeMap::new(),
             news: BTreeMap::new(),
@@ -107,7 +113,7 @@ impl Node for Swim {
             self.on_update(*update, out);
         }
         match message.body {
-            Body::Ping(probe) => self.send(from, Body::Ack(probe), out),
+            Body::Ping(probe) => self.on_ping(from, probe, &message.updates, out),
             Body::PingReq(probe) => self.send(probe.target, Body::Ping(probe), out),
             Body::Ack(probe) => self.on_ack(from, probe, out),
             Body::Join => self.on_join(from, out),

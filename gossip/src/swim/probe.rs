@@ -3,7 +3,10 @@ use alloc::vec::Vec;
 
 use synod_protocol::{Effects, NodeId};
 
-use super::{Body, Probe, Swim, SwimEvent, Timer};
+use super::{Body, Probe, State, Swim, SwimEvent, SwimMessage, Timer, Update};
+
+/// So many probes after a boot ask who is gone, because one of them may go to such a member, or be lost.
+const FIRST_PROBES: u64 = 3;
 
 /// A probe that has no `Ack` yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -40,9 +43,37 @@ impl Swim {
             if self.members.lists(target) {
                 return Some(target);
             }
+            self.skipped.insert(target);
         }
         self.unprobed = self.members.listed();
+        self.skipped =
+            (1..=self.config.addresses).map(NodeId).filter(|it| !self.members.lists(*it)).collect();
         take_any(&mut self.unprobed, out)
+    }
+
+    /// Gives a new or returning member a place in the running round (§4.3), which is random because each target is drawn. No member
+    /// gets a second place, or one that comes and goes could keep the round from ending.
+    pub(super) fn add_to_round(&mut self, member: NodeId) {
+        if self.members.lists(member) && self.skipped.remove(&member) {
+            self.unprobed.push(member);
+        }
+    }
+
+    /// Answers a ping, and tells the sender of members that it still lists although they are gone.
+    ///
+    /// A founder that restarts lists all founders again, and the gossip about the gone ones may be long over. So the acks of its
+    /// first probes name them all. If those acks are lost, it is corrected when it spreads its suspicion of such a member.
+    pub(super) fn on_ping(&mut self, from: NodeId, probe: Probe, told: &[Update], out: &mut Effects<Self>) {
+        let has_booted = probe.prober == from && probe.period <= FIRST_PROBES;
+        let founders = (1..=self.config.founders).take_while(|_| has_booted).map(NodeId);
+        let suspects = told.iter().filter(|it| it.status.state == State::Suspect).map(|it| it.member);
+        let mut updates = self.piggyback(from);
+        for update in founders.chain(suspects).map(|member| self.update_on(member)) {
+            if matches!(update.status.state, State::Failed | State::Left) && !updates.contains(&update) {
+                updates.push(update);
+            }
+        }
+        out.send(from, SwimMessage { body: Body::Ack(probe), updates });
     }
 
     /// Asks k other members to ping the target, because the fault may be in the direct link.

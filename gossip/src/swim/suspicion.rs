@@ -97,6 +97,7 @@ impl Swim {
     /// Replaces a member's status by a greater one, and passes that on.
     fn adopt(&mut self, update: Update) {
         self.members.set(update.member, update.status);
+        self.add_to_round(update.member);
         self.suspicions.remove(&update.member);
         if update.status.state == State::Suspect {
             self.suspicions.insert(update.member, Suspicion { age: 0, accusers: [update.by].into() });

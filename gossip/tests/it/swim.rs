@@ -36,6 +36,15 @@ fn alone(group: &mut Group, id: u32, periods: u32) {
     }
 }
 
+/// Lets periods of all members pass, without a loss.
+fn together(group: &mut Group, periods: u32) {
+    for _ in 0..periods {
+        let up: Vec<_> = group.ids().filter(|id| group.is_up(*id)).collect();
+        up.into_iter().for_each(|id| group.fire(id, Period));
+        group.deliver();
+    }
+}
+
 /// §3.1
 #[test]
 fn an_indirect_ping_saves_a_member_behind_a_broken_link() {
@@ -88,6 +97,39 @@ fn each_round_probes_every_member_once() {
         }
         targets.sort();
         assert_eq!(targets, Vec::from_iter(2..=9));
+    }
+}
+
+/// §4.3: n32 is away when the others begin a round, as a newcomer or as a founder that has left.
+#[test]
+fn a_member_that_joins_is_probed_in_the_running_round() {
+    for founders in [31, 32] {
+        let mut group = group(Config { founders, ..Config::new(32) });
+        group.drop_if(|_| true);
+        group.call(32, 1, 1, Request::Leave);
+        together(&mut group, 31);
+        group.call(32, 1, 2, Request::Join);
+        together(&mut group, 6);
+        assert!((1..32).all(|id| held(&group, id, 32) == (Alive, 1)));
+        group.crash(32);
+        together(&mut group, 6);
+        assert!((1..32).any(|id| held(&group, id, 32) == (Suspect, 1)), "{founders} founders");
+    }
+}
+
+/// The gossip about n15 and n16 is long over. If the first acks are lost, n1 is told when it suspects them.
+#[test]
+fn a_restarted_founder_soon_learns_who_is_gone() {
+    for (lost, periods) in [(0, 3), (3, 15)] {
+        let mut group = group(Config::new(16));
+        group.call(15, 1, 1, Request::Leave);
+        [15, 16].into_iter().for_each(|id| group.crash(id));
+        together(&mut group, 60);
+        group.crash(1);
+        group.restart(1);
+        alone(&mut group, 1, lost);
+        together(&mut group, periods);
+        assert_eq!([held(&group, 1, 15), held(&group, 1, 16)], [(Left, 0), (Failed, 0)], "{lost} lost");
     }
 }
 

@@ -3,6 +3,7 @@
 //!
 //! | file | what it has |
 //! |---|---|
+//! | `detection.rs` | the promises of the failure detector, which only runs check |
 //! | `situations.rs` | the coverage goals of a sweep, and the conditions that scenarios can wait for |
 //! | `story.rs` | the story of a run, and the rows of its film |
 //! | `meter.rs` | detection times, false alarms and load, for `synod measure` |
@@ -28,6 +29,7 @@ use crate::{
     summary::Summary,
 };
 
+mod detection;
 mod situations;
 mod story;
 mod meter;
@@ -91,11 +93,19 @@ impl Simulated for Swim {
     }
 
     fn invariants() -> Box<dyn Invariants<SwimNode>> {
-        Box::new(Watch::default())
+        Box::new((Watch::default(), detection::Detection::default()))
     }
 
     fn properties(_: &Config) -> &'static [&'static str] {
-        invariants::ALL
+        &[
+            invariants::STATUSES_ONLY_RISE,
+            invariants::NO_UPDATE_IS_LOST,
+            invariants::INCARNATIONS_ARE_OWNED,
+            detection::BOUNDED_DETECTION,
+            detection::ROUND_ROBIN,
+            detection::RESTARTS_CATCH_UP,
+            detection::ANSWERS_ARE_THE_LIST,
+        ]
     }
 
     fn disagreement() -> Option<Disagreement<SwimNode>> {

@@ -1,6 +1,7 @@
 //! Rumours and SWIM under the simulator and the model checker.
 use synod_gossip_lab::{rumour::Rumour, swim::Swim};
 use synod_lab_checks as checks;
+use synod_lab_core::Fault;
 
 mod figures;
 
@@ -22,4 +23,13 @@ fn the_scopes_of_rumours_are_as_pinned() {
 #[test]
 fn the_scopes_of_swim_are_as_pinned() {
     checks::scopes_are_as_pinned::<Swim>(include_str!("../../scopes/swim.toml"));
+}
+
+#[test]
+fn only_a_run_with_a_crash_checks_the_bound_on_detection() {
+    let checked = |faults| {
+        let (_, coverage) = checks::covered::<Swim>(5, faults, &[]);
+        coverage.iter().any(|it| it.property == "Bounded Detection" && it.holds > 0)
+    };
+    assert!(checked(&Fault::ALL) && !checked(&[Fault::Loss]));
 }

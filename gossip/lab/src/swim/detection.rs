@@ -1,0 +1,131 @@
+//! The promises of the failure detector, as checks of a run. They count each member's own periods, so no fault can break them.
+use std::collections::{BTreeMap, BTreeSet};
+
+use synod_gossip::swim::{Body, State, SwimEvent, Timer, Update};
+use synod_protocol::{Answer, Effect, Input, NodeId, Nodes, Observer, Place, Step, Violation, What};
+
+use super::SwimNode;
+
+/// Among n addresses, a member suspects another within 2(n − 1) periods of the last ack or news from it (§4.3).
+pub(super) const BOUNDED_DETECTION: &str = "Bounded Detection";
+/// A member probes nobody again before it has probed all that it lists, also those that have joined meanwhile.
+pub(super) const ROUND_ROBIN: &str = "Round Robin";
+/// The ack of a member's first ping tells it of each founder that the sender has removed.
+pub(super) const RESTARTS_CATCH_UP: &str = "Restarts Catch Up";
+/// A client is told exactly the members that the node holds as alive or suspect, or none if the node has left.
+pub(super) const ANSWERS_ARE_THE_LIST: &str = "Answers Are The List";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Detection {
+    probers: BTreeMap<NodeId, Prober>,
+    has_detected_a_crash: bool,
+}
+
+/// What a member has done since it booted.
+#[derive(Clone, Debug, Default)]
+struct Prober {
+    periods: u64,
+    /// The targets of the running round.
+    probed: BTreeSet<NodeId>,
+    /// The period of the last ack or news from each other member.
+    heard: BTreeMap<NodeId, u64>,
+    /// A member that leaves drops its probe, so the bound counts from this period at the earliest.
+    left: u64,
+}
+
+impl Observer<SwimNode> for Detection {
+    fn observe(&mut self, step: &Step<'_, SwimNode>, nodes: Nodes<'_, SwimNode>) -> Result<(), Violation> {
+        let Place::Node(id) = step.place else { return Ok(()) };
+        if let What::Booted { .. } = step.what {
+            self.probers.remove(&id);
+        }
+        let (What::Handled { input, effects, view, .. }, Some(node)) = (&step.what, nodes.get(id)) else {
+            return Ok(());
+        };
+        let prober = self.probers.entry(id).or_default();
+        if let Input::Message(_, message) = &**input
+            && let Body::Ack(probe) = message.body
+            && probe.prober == id
+        {
+            prober.heard.insert(probe.target, prober.periods);
+        }
+        // A member that lists nobody begins a new round in each period.
+        if matches!(**input, Input::Timer(Timer::Period)) && view.listed == 0 && !view.has_left {
+            prober.probed.clear();
+        }
+        for effect in effects.iter() {
+            match (&**input, effect) {
+                (_, Effect::Event(SwimEvent::Learned { member, .. })) => {
+                    prober.heard.insert(*member, prober.periods);
+                }
+                (_, Effect::Event(SwimEvent::Left)) => prober.left = prober.periods,
+                (_, Effect::Event(SwimEvent::Suspected { member, .. })) => {
+                    self.has_detected_a_crash |= nodes.get(*member).is_none();
+                }
+                (_, Effect::Reply(_, Answer::Done(group))) => check_answer(id, node, group)?,
+                (Input::Timer(Timer::Period), Effect::Send(target, _)) => prober.probes(id, node, *target)?,
+                (_, Effect::Send(to, packet)) => {
+                    if matches!(packet.body, Body::Ack(it) if (it.prober, it.target, it.period) == (*to, id, 1))
+                    {
+                        check_first_ack(id, node, *to, &packet.updates)?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (property == BOUNDED_DETECTION && !self.has_detected_a_crash)
+            .then(|| "no member stayed down until a probe of it failed".into())
+    }
+}
+
+impl Prober {
+    /// A target that is first in one round and last in the next is probed after 2(n − 1) − 1 periods, and suspected after one more.
+    fn probes(&mut self, id: NodeId, node: &SwimNode, target: NodeId) -> Result<(), Violation> {
+        let addresses = node.config().addresses;
+        let others = || (1..=addresses).map(NodeId).filter(|other| *other != id);
+        self.periods += 1;
+        if !self.probed.insert(target) {
+            let round = std::mem::replace(&mut self.probed, [target].into());
+            if let Some(missed) = others().find(|it| node.status(*it).is_listed() && !round.contains(it)) {
+                let story = format!("{id} probes {target} again, and its round has left out {missed}");
+                return Err(Violation::new(ROUND_ROBIN, story));
+            }
+        }
+        let bound = 2 * u64::from(addresses - 1);
+        let Some(due) = self.periods.checked_sub(bound).filter(|due| *due >= self.left) else {
+            return Ok(());
+        };
+        let is_silent = |other: &NodeId| self.heard.get(other).is_none_or(|heard| *heard <= due);
+        others().filter(is_silent).find(|it| node.status(*it).state == State::Alive).map_or(
+            Ok(()),
+            |silent| {
+                let story = format!("{id} holds {silent} as alive after {bound} periods without an ack");
+                Err(Violation::new(BOUNDED_DETECTION, story))
+            },
+        )
+    }
+}
+
+fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) -> Result<(), Violation> {
+    let is_told = |member: &NodeId| updates.iter().any(|update| update.member == *member);
+    let founders = (1..=node.config().founders).map(NodeId);
+    founders.filter(|it| node.status(*it).state > State::Suspect).find(|it| !is_told(it)).map_or(
+        Ok(()),
+        |gone| {
+            let story =
+                format!("{to} has booted, and {id} does not tell it that {gone} is {}", node.status(gone));
+            Err(Violation::new(RESTARTS_CATCH_UP, story))
+        },
+    )
+}
+
+fn check_answer(id: NodeId, node: &SwimNode, group: &[NodeId]) -> Result<(), Violation> {
+    let is_due = |member: &NodeId| node.status(id).is_listed() && node.status(*member).is_listed();
+    let due: Vec<_> = (1..=node.config().addresses).map(NodeId).filter(is_due).collect();
+    let story = || format!("{id} answers {group:?}, and lists {due:?}");
+    if group == due { Ok(()) } else { Err(Violation::new(ANSWERS_ARE_THE_LIST, story())) }
+}
