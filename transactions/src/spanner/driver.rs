@@ -1,8 +1,17 @@
 //! The paper's client library (§4.2.1, §4.2.2). The server that a client asks runs it, and keeps nothing of it on disk.
+//!
+//! A client may give up without a word, and its call would then be the oldest, and win every lock. So a driver pauses a call for which
+//! the client has not asked in `lock_timeout`: it repeats no question and retries no aborted attempt, but still passes an answer on.
+//! Later it forgets the call. To the groups, both look like a crash of the driver:
+//!
+//! 1. A coordinator that has not decided aborts after `lock_timeout`.
+//! 2. A prepared participant repeats its vote until the coordinator tells it the outcome.
+//! 3. If the client asks again, the coordinator still lets only one attempt of the call commit.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
 };
+use core::time::Duration;
 
 use synod_protocol::{Caller, ClientId, Effects};
 
@@ -18,6 +27,8 @@ pub(super) struct Run {
     request: Request,
     /// All attempts have the same age, so that a wounded transaction becomes the oldest in the end.
     age: Timestamp,
+    /// When the client last asked this server.
+    asked: Timestamp,
     txn: TxnId,
     phase: Phase,
     lists: BTreeMap<Key, List>,
@@ -27,6 +38,9 @@ pub(super) struct Run {
 
 /// Repetitions at a fixed rate would keep a slow group too busy to answer.
 pub(super) const MOST_BACKOFFS: u32 = 3;
+
+/// A paused call is forgotten after so many times `lock_timeout`. Until then it keeps its age, for a client that asks the servers in turn.
+const MOST_TIMEOUTS: u32 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Phase {
@@ -44,10 +58,18 @@ enum Phase {
 impl Spanner {
     /// Spec: Spanner!Begin · §4.1.4, §4.2.2
     pub(super) fn begin(&mut self, caller: Caller, request: &Request, out: &mut Effects<Self>) {
-        if self.runs.get(&caller.client).is_some_and(|run| run.caller.number >= caller.number) {
+        let (call, now) = (CallId::from(caller), self.now(out));
+        let is_paused = self.silence(caller.client, out) > self.config.lock_timeout;
+        if let Some(run) = self.runs.get_mut(&caller.client).filter(|run| run.caller.number >= caller.number)
+        {
+            if run.caller.number == caller.number {
+                run.asked = now.latest;
+                if is_paused {
+                    self.ask(caller.client, true, out);
+                }
+            }
             return;
         }
-        let (call, now) = (CallId::from(caller), self.now(out));
         if let Some(why) = self.refusal(request, now.latest) {
             return out.reply(caller, Response::Refused(why));
         }
@@ -67,6 +89,7 @@ impl Spanner {
             caller,
             request: request.clone(),
             age: now.latest,
+            asked: now.latest,
             txn,
             phase,
             lists: BTreeMap::new(),
@@ -99,10 +122,22 @@ impl Spanner {
     }
 
     pub(super) fn ask_again(&mut self, client: ClientId, out: &mut Effects<Self>) {
-        if let Some(run) = self.runs.get_mut(&client) {
-            run.backoffs = MOST_BACKOFFS.min(run.backoffs + 1);
+        let silence = self.silence(client, out);
+        let Some(run) = self.runs.get_mut(&client) else { return };
+        run.backoffs = MOST_BACKOFFS.min(run.backoffs + 1);
+        if silence <= self.config.lock_timeout {
             self.ask(client, true, out);
+        } else if silence <= self.config.lock_timeout.saturating_mul(MOST_TIMEOUTS) {
+            out.set_timer(Timer::Again(client), after(self.config.retry.saturating_mul(1 << run.backoffs)));
+        } else {
+            self.runs.remove(&client);
         }
+    }
+
+    /// Returns the time since the client last asked this server for its call.
+    fn silence(&self, client: ClientId, out: &mut Effects<Self>) -> Duration {
+        let since = |run: &Run| self.now(out).latest.0.saturating_sub(run.asked.0);
+        Duration::from_micros(self.runs.get(&client).map_or(0, since))
     }
 
     /// Sends the questions of the present phase that have no answer.
@@ -195,15 +230,17 @@ impl Spanner {
         let client = txn.call.client;
         let commits = |run: &&Run| run.txn.call == txn.call && run.phase == Phase::Committing;
         let Some(run) = self.runs.get(&client).filter(commits) else { return };
+        let is_wanted = self.silence(client, out) <= self.config.lock_timeout;
         match (at, run.txn == txn) {
             (Some(at), true) => self.answer(client, at, out),
-            (None, true) => self.attempt(client, Phase::Reading, out),
+            (None, true) if is_wanted => self.attempt(client, Phase::Reading, out),
             // Another attempt has committed. It held its read locks until then, so a snapshot has what it read.
             (Some(told), false) => {
                 let at = told.previous();
                 self.attempt(client, Phase::Snapshot { at, limit: at, told }, out);
             }
-            (None, false) => {}
+            // A paused call that goes on repeats its `Commit`, and is told of the abort again.
+            (None, _) => {}
         }
     }
 

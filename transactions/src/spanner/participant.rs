@@ -29,6 +29,9 @@ impl Spanner {
             if part.coordinator == self.own_group() {
                 self.tell_driver(txn, out);
             }
+        } else if part.coordinator == self.own_group() && self.group.applied(txn.call).is_some() {
+            // Another attempt of the call has committed. This one must not queue for locks to learn that.
+            self.abort(txn, out);
         } else if !self.group.prepared.contains_key(&txn) {
             // The Start rule (§4.1.2) reads the clock here, so that the commit wait overlaps with the votes.
             let start = self.now(out).latest;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use synod_protocol::{Algorithm, ClientId, Message as _, Note};
 use synod_simulator::{Draws, Fault, Group, KnobError, Predicates, Repeat, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
-use synod_transactions::spanner::{Config, Request, Response, Watch};
+use synod_transactions::spanner::{Clock, Config, Request, Response, Watch};
 
 use crate::{
     Invariants, Simulated, Usual,
@@ -20,6 +20,8 @@ pub use node::{Disk, Event, Message, Record, SpannerNode, Timer};
 mod log;
 
 mod clients;
+mod abandoned;
+use abandoned::{ABANDONED_CALLS_END, Abandoned};
 mod situations;
 mod rows;
 mod spans;
@@ -97,11 +99,17 @@ impl Simulated for Spanner {
     }
 
     fn invariants() -> Box<dyn Invariants<SpannerNode>> {
-        Box::new(Watch::default())
+        Box::new((Watch::default(), Abandoned::default()))
     }
 
     fn properties(config: &Config) -> &'static [&'static str] {
-        Watch::properties(config)
+        match config.clock {
+            _ if config.waits() => {
+                &["Snapshots Are Final", "Commit Wait", "External Consistency", ABANDONED_CALLS_END]
+            }
+            Clock::Hybrid => &["Snapshots Are Final", "No Stale Reads", ABANDONED_CALLS_END],
+            _ => &["Snapshots Are Final", ABANDONED_CALLS_END],
+        }
     }
 
     /// A server that does not lead may be cut off for good, and then never finishes the calls that it drives.

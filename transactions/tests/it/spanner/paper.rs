@@ -242,3 +242,24 @@ fn bad_requests_are_refused() {
     }
     assert!(cluster.network.is_empty());
 }
+
+/// The driver n2 forgets the call while n1 and n2 hold its locks. The client asks again after the commit.
+#[test]
+fn a_call_that_its_driver_has_forgotten_takes_effect_once() {
+    let (mut cluster, request) = (cluster(Config::new(2)), txn(&[X], &[(X, 1), (Y, 2)]));
+    let write = cluster.call(2, 1, 1, request.clone());
+    cluster.deliver();
+    for (micros, calls) in [(1_000_001, 1), (9_000_000, 0)] {
+        pass(&mut cluster, micros);
+        cluster.fire(2, Timer::Again(write.client));
+        assert_eq!((cluster.network.len(), cluster.node(2).calls().count()), (0, calls));
+    }
+    settle(&mut cluster);
+    cluster.call(2, 1, 1, request);
+    let read = cluster.call(1, 2, 1, txn(&[X, Y], &[]));
+    settle(&mut cluster);
+    assert_eq!(
+        [write, read].map(|it| lists(&cluster, it)),
+        [Some(vec![vec![]]), Some(vec![vec![1], vec![2]])]
+    );
+}

@@ -53,3 +53,12 @@ fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
     let (_, coverage) = checks::covered::<Spanner>(3, faults, &[("node.clock", "hybrid")]);
     assert!(coverage.iter().any(|it| it.property == "No Stale Reads" && it.holds == 3), "{coverage:?}");
 }
+
+/// Each write holds its keys for 1.2 s, so many clients give up. The run must answer ten more calls at its end.
+#[test]
+fn abandoned_calls_leave_the_locks_to_clients_that_wait() {
+    let clients =
+        ["nodes=5", "operations=50", "safety=60s", "client.think=0ms..1ms", "load.keys=4", "load.reads=0"];
+    let table = synod_lab_core::testing::measure::<Spanner>("node.uncertainty=600ms", 0..1, &clients);
+    assert!(table.column("calls")[0] >= 25.0, "{:?}", table.column("calls"));
+}

@@ -1,0 +1,39 @@
+//! A driver that repeats a call for ever takes the locks from the clients that still wait.
+use std::collections::BTreeMap;
+
+use synod_protocol::{ClientId, Effect, Input, NodeId, Nodes, Observer, Place, Step, Time, Violation, What};
+use synod_transactions::spanner::Timer::Again;
+
+use super::{SpannerNode, Timer};
+
+/// A driver repeats nothing for a client that has not asked it in twice `lock_timeout`, by the driver's own clock.
+pub(super) const ABANDONED_CALLS_END: &str = "Abandoned Calls End";
+
+/// Remembers when each client last asked each server.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Abandoned(BTreeMap<(NodeId, ClientId), Time>);
+
+impl Observer<SpannerNode> for Abandoned {
+    fn observe(
+        &mut self,
+        step: &Step<'_, SpannerNode>,
+        nodes: Nodes<'_, SpannerNode>,
+    ) -> Result<(), Violation> {
+        let (Place::Node(id), What::Handled { clock, input, effects, .. }) = (step.place, &step.what) else {
+            return Ok(());
+        };
+        if let Input::Request(caller, _) = &**input {
+            let asked = self.0.entry((id, caller.client)).or_insert(*clock);
+            *asked = (*asked).max(*clock);
+        } else if let Input::Timer(Timer::Spanner(Again(client))) = **input
+            && let (Some(asked), Some(node)) = (self.0.get(&(id, client)), nodes.get(id))
+            && *clock > asked.after(node.as_ref().config().lock_timeout.saturating_mul(2))
+            && effects.iter().any(|effect| matches!(effect, Effect::Send(..)))
+        {
+            let story =
+                format!("{id} repeats a call of {client}, which last asked it {:?} ago", *clock - *asked);
+            return Err(Violation::new(ABANDONED_CALLS_END, story));
+        }
+        Ok(())
+    }
+}
