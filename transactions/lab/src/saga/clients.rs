@@ -26,11 +26,14 @@ const EXPECTED: &[&str] = &[
     "incompatible-order",
 ];
 
+/// A client moves on to twelve fresh keys after so many calls. Each read returns a whole list, so lists must not grow with the run.
+const CALLS_PER_KEYS: u64 = 150;
+
 /// Draws one to four appends and reads, mostly on a few hot keys. One saga of four also moves stock, which may be refused.
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Plan {
     let key = |draws: &mut Draws| {
         let among = [12, 6, 3][draws.below(3) as usize];
-        draws.below(among)
+        nth / CALLS_PER_KEYS * 12 + draws.below(among)
     };
     let mut steps = Vec::new();
     for index in 0..1 + draws.below(4) as usize {

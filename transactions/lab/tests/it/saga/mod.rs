@@ -1,6 +1,9 @@
 //! Sagas under the simulator and the model checker.
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
+use synod_protocol::ClientId;
+use synod_simulator::{Draws, Site};
+use synod_transactions::saga::Step;
 use synod_transactions_lab::saga::Saga;
 
 mod expected;
@@ -38,4 +41,17 @@ fn marks_isolate_under_faults() {
     let has = |prefix: &str| tally.sometimes.reached().any(|(name, _)| name.starts_with(prefix));
     assert!(has("mark"), "no mark has refused a step");
     assert!(!has("anomaly_"), "`synod sweep saga --set node.marks=all` names the anomaly and its seed");
+}
+
+/// Each read returns a whole list, so the cost of a run is linear only if the lists are bounded.
+#[test]
+fn lists_do_not_grow_with_the_length_of_a_run() {
+    let longest_list = |calls| {
+        let plan = |nth| Saga::request(ClientId(1), nth, &mut Draws::new(0, Site::Workload, 1, nth));
+        let steps = (1..=calls).flat_map(|nth| plan(nth).steps);
+        let mut keys: Vec<_> = steps.filter(|it| matches!(it, Step::Append { .. })).map(Step::key).collect();
+        keys.sort_unstable();
+        keys.chunk_by(|a, b| a == b).map(<[_]>::len).max().unwrap_or(0)
+    };
+    assert!(longest_list(10_000) < 2 * longest_list(1_000));
 }
