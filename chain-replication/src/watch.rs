@@ -33,10 +33,19 @@ pub struct Watch<S: StateMachine> {
     /// How many records each server wrote, and which of those made updates committed. They count when they are
     /// durable: before, nobody hears of it, and a crash may undo it.
     written: BTreeMap<NodeId, u64>,
-    unsynced: BTreeMap<NodeId, VecDeque<(u64, Index)>>,
+    unsynced: BTreeMap<NodeId, VecDeque<Commit<S::Command>>>,
     /// Servers that lost their disks and have not been taken in again. They are not expected to have any updates.
     blank: BTreeSet<NodeId>,
     steps: u64,
+}
+
+/// A tail's record that commits the updates up to `index`.
+#[derive(Clone, Debug)]
+struct Commit<C> {
+    record: u64,
+    index: Index,
+    /// The history that the record refers to, if the server has since dropped it for a new state.
+    dropped: Option<History<C>>,
 }
 
 /// The updates that a server has.
@@ -64,6 +73,24 @@ impl<C: Data> History<C> {
             self.verified += 1;
         }
         None
+    }
+
+    /// Checks that a server takes for answered only updates that a tail had, in the same places.
+    fn learned(&mut self, id: NodeId, index: Index, committed: &[Entry<C>]) -> Checked {
+        let last = usize::try_from(index.0).unwrap_or(usize::MAX);
+        if last > committed.len() {
+            let story = format!(
+                "{} takes update {index} for answered; the tails had {} updates",
+                id,
+                committed.len()
+            );
+            return Err(Violation::new(name::IN_PROCESS, story));
+        }
+        if let Some(index) = self.lacks(&committed[..last]) {
+            let story = format!("{} takes for answered another update {index} than the tail", id);
+            return Err(Violation::new(name::IN_PROCESS, story));
+        }
+        Ok(())
     }
 }
 
@@ -126,9 +153,9 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
 impl<S: StateMachine> Watch<S> {
     /// A server booted with this many records on its disk, which lead to the state `durable`.
     pub fn booted(&mut self, node: &Chain<S>, durable: &Persistent<S>, records: u64) {
+        self.unsynced.remove(&node.id());
         self.begins_with(node.id(), durable.acked, durable.sent.iter());
         self.written.insert(node.id(), records);
-        self.unsynced.remove(&node.id());
     }
 
     /// A server lost its disk.
@@ -170,7 +197,9 @@ impl<S: StateMachine> Watch<S> {
                 }
             },
             Record::Committed { index } if is_tail => self.tail_has(node, *index),
-            Record::Committed { index } => self.learned(node.id(), *index),
+            Record::Committed { index } => {
+                self.histories.entry(node.id()).or_default().learned(node.id(), *index, &self.committed)
+            }
             Record::Configured(configuration) => {
                 if configuration.is_member(node.id()) {
                     self.blank.remove(&node.id());
@@ -228,7 +257,7 @@ impl<S: StateMachine> Watch<S> {
             }
         }
         let record = self.written.get(&node.id()).copied().unwrap_or_default();
-        self.unsynced.entry(node.id()).or_default().push_back((record, index));
+        self.unsynced.entry(node.id()).or_default().push_back(Commit { record, index, dropped: None });
         Ok(())
     }
 
@@ -240,18 +269,18 @@ impl<S: StateMachine> Watch<S> {
     pub fn synced(&mut self, id: NodeId, records: u64) -> Checked {
         let unsynced = self.unsynced.entry(id).or_default();
         let mut last = None;
-        while let Some((_, index)) = unsynced.pop_front_if(|(record, _)| *record <= records) {
-            last = Some(index);
+        while let Some(commit) = unsynced.pop_front_if(|commit| commit.record <= records) {
+            last = Some(commit);
         }
-        let Some(last) = last else { return Ok(()) };
-        let history = self.histories.get(&id).map(|history| history.entries.as_slice()).unwrap_or_default();
-        let end = usize::try_from(last.0).unwrap_or(usize::MAX).min(history.len());
-        let new = history.get(self.committed.len()..end).unwrap_or_default();
+        let Some(Commit { index: last, mut dropped, .. }) = last else { return Ok(()) };
+        let history = dropped.as_mut().unwrap_or(self.histories.entry(id).or_default());
+        let end = usize::try_from(last.0).unwrap_or(usize::MAX).min(history.entries.len());
+        let new = history.entries.get(self.committed.len()..end).unwrap_or_default();
         for entry in new {
             self.replicated.apply(entry.caller.client, entry.caller.number, &entry.command);
         }
         self.committed.extend_from_slice(new);
-        self.learned(id, last)?;
+        history.learned(id, last, &self.committed)?;
         self.nothing_is_lost()
     }
 
@@ -270,24 +299,6 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks that a server takes for answered only updates that a tail had, in the same places.
-    fn learned(&mut self, id: NodeId, index: Index) -> Checked {
-        let last = usize::try_from(index.0).unwrap_or(usize::MAX);
-        if last > self.committed.len() {
-            let story = format!(
-                "{} takes update {index} for answered; the tails had {} updates",
-                id,
-                self.committed.len()
-            );
-            return Err(Violation::new(name::IN_PROCESS, story));
-        }
-        if let Some(index) = self.histories.entry(id).or_default().lacks(&self.committed[..last]) {
-            let story = format!("{} takes for answered another update {index} than the tail", id);
-            return Err(Violation::new(name::IN_PROCESS, story));
-        }
-        Ok(())
-    }
-
     /// From now on the server has the committed updates up to `acked`, and then these. What is verified of its history stays:
     /// to copy it all again would cost more, the longer the run is.
     fn begins_with<'a>(
@@ -297,7 +308,11 @@ impl<S: StateMachine> Watch<S> {
         sent: impl Iterator<Item = &'a Entry<S::Command>>,
     ) {
         let end = usize::try_from(acked.0).unwrap_or(usize::MAX).min(self.committed.len());
-        let History { entries, verified } = self.histories.entry(id).or_default();
+        let history = self.histories.entry(id).or_default();
+        for commit in self.unsynced.entry(id).or_default() {
+            commit.dropped.get_or_insert_with(|| history.clone());
+        }
+        let History { entries, verified } = history;
         entries.truncate(end.min(*verified));
         entries.extend_from_slice(&self.committed[entries.len()..end]);
         entries.extend(sent.cloned());

@@ -101,3 +101,18 @@ fn a_server_keeps_its_state_while_the_chain_is_too_short_to_answer() {
     check_joins(&mut cluster);
     assert_eq!(pieces(&cluster), 0);
 }
+
+/// The first piece drops the history of n2, to which its last commit as the tail refers.
+#[test]
+fn the_watch_accepts_pieces_behind_an_unsynced_commit() {
+    let mut cluster = joining(1);
+    check_joins(&mut cluster);
+    cluster.slow_disk(2);
+    cluster.ask(1, 31, 1, put(0, 8));
+    cluster.reconfigure(&[1]);
+    // The heartbeats of n2 wait for its disk.
+    cluster.hand(2, 3, 1, Body::Heartbeat { unanswered: 0 });
+    cluster.reconfigure(&[1]);
+    assert_eq!(pieces(&cluster), 8 + 1);
+    cluster.sync(2);
+}
