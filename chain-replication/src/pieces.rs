@@ -4,9 +4,10 @@
 //! own. Nobody needs that one any more:
 //!
 //! 1. The chain of this epoch answers. So the master can go back to no chain that has this server (`Configurations::base`).
-//! 2. The server has no copy of this epoch yet. So it has acknowledged nothing, and no tail has handed over to it.
+//! 2. The server has no copy of this epoch, or one that ends before the state of the pieces. So all that it has acknowledged is less
+//!    than the tail has answered, and the tail neither has reported it as joined nor will for those acknowledgements.
 //!
-//! Where either does not hold, the state goes in one message.
+//! The state goes in one message if the chain does not answer, or if the server has fallen behind while it was catching up.
 use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -65,12 +66,20 @@ impl<S: StateMachine> Transfer<S> {
 /// The tail's side.
 impl<S: StateMachine> Chain<S> {
     pub(crate) fn sends_pieces(&self) -> bool {
-        self.configuration.serves && self.link.has.is_none() && self.state_machine().size() > Some(LARGE)
+        // A tail that has restarted keeps no updates for the copy that it sent before.
+        let begins = self.link.has.is_none() || self.link.catch_up.is_none();
+        self.configuration.serves && begins && self.state_machine().size() > Some(LARGE)
+    }
+
+    /// Says whether the pieces on their way replace a copy that ends here.
+    pub(crate) fn replaces_copy(&self, has: Index) -> bool {
+        self.transfer.as_ref().is_some_and(|transfer| has < transfer.piece.index)
     }
 
     /// Begins a transfer, or sends its present piece again.
     pub(crate) fn send_piece(&mut self, joining: NodeId, out: &mut Effects<Self>) {
         let mut transfer = self.transfer.take().unwrap_or_else(|| {
+            self.link.has = None;
             self.begin_to_catch_up(joining, out);
             let none = StatePiece {
                 index: self.acked(),
@@ -115,7 +124,7 @@ impl<S: StateMachine> Chain<S> {
 
 /// The side of the server that joins.
 impl<S: StateMachine> Chain<S> {
-    /// A tail that has restarted sends a later state, which takes the place of the pieces so far.
+    /// A tail that has restarted sends a later state, which takes the place of the pieces so far, or of a copy that ends before it.
     ///
     /// Spec: ChainReplication!HandleState · §3.5
     pub(crate) fn on_piece(&mut self, from: NodeId, piece: &Arc<StatePiece<S>>, out: &mut Effects<Self>) {
@@ -124,10 +133,11 @@ impl<S: StateMachine> Chain<S> {
         if !is_for_me || !self.configuration.serves || index.0.checked_add(updates as u64).is_none() {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
-        if self.has_copy() {
+        let has_state = |server: &Self| server.has_copy() && server.last() >= index;
+        if has_state(self) {
             return self.acknowledge(out);
         }
-        let mut pieces = match self.received {
+        let mut pieces = match self.received.filter(|_| !self.has_copy()) {
             Some((of, _)) if of > index => return,
             Some((of, pieces)) if of == index => pieces,
             _ => 0,
@@ -140,7 +150,7 @@ impl<S: StateMachine> Chain<S> {
             }
             self.persistent.write(Record::Piece(piece.clone()), out);
         }
-        if self.has_copy() {
+        if has_state(self) {
             self.acknowledge(out)
         } else {
             self.send(from, Body::Received { index, pieces }, out)

@@ -145,6 +145,7 @@ impl<S: StateMachine> Persistent<S> {
         if piece.number == 0 {
             self.replicated = Replicated::default();
             self.restart_history(Index::ZERO);
+            self.copied_in = Epoch(0);
         }
         piece.commands.iter().for_each(|command| self.replicated.rebuild(command));
         for (client, number, output) in &piece.sessions {

@@ -179,6 +179,9 @@ impl<S: StateMachine> Chain<S> {
         if self.successor() != Some(from) || has > self.last() || acked > has {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
+        if self.replaces_copy(has) {
+            return;
+        }
         if self.link.has.is_none() {
             // The first word in this epoch: what was sent before it was heard may be lost (§3.4.2).
             self.link.sent = has;

@@ -102,6 +102,21 @@ fn a_server_keeps_its_state_while_the_chain_is_too_short_to_answer() {
     assert_eq!(pieces(&cluster), 0);
 }
 
+/// n2 has all pieces, but n1 restarts before it hears that, and has lost the update that n2 lacks. The ack arrives late or never.
+#[test]
+fn a_tail_that_restarts_after_the_last_piece_sends_pieces_again() {
+    for is_lost in [false, true] {
+        let mut cluster = joining(1);
+        deliver_pieces(&mut cluster, 8);
+        cluster.call(1, 31, 1, put(0, 8));
+        cluster.crash(1);
+        cluster.restart(1);
+        cluster.drop_if(|_| is_lost);
+        check_joins(&mut cluster);
+        assert_eq!(pieces(&cluster), 2 * 8);
+    }
+}
+
 /// The first piece drops the history of n2, to which its last commit as the tail refers.
 #[test]
 fn the_watch_accepts_pieces_behind_an_unsynced_commit() {
