@@ -78,7 +78,7 @@ impl<S: StateMachine> Chain<S> {
         if reads {
             return self.on_read(from, command, out);
         }
-        if self.persistent.sent.len() >= MOST_UNANSWERED {
+        if self.persistent.sent.len() >= out.threshold("unanswered_updates", MOST_UNANSWERED) {
             return out.redirect(from, None);
         }
         let index = self.last().next();

@@ -73,6 +73,15 @@ impl<S: StateMachine> Node for Chain<S> {
     /// since, nobody of the later epoch listens to it, and it will hear of the new configuration.
     ///
     /// Spec: ChainReplication!Restart
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[
+        ("large_bytes", 1),
+        ("piece_bytes", 600),
+        ("unanswered_updates", 3),
+        ("early_updates", 2),
+        ("kept_messages", 1),
+        ("waiting_reads", 2),
+    ];
+
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         config
             .validate()

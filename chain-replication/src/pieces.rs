@@ -47,13 +47,13 @@ pub(crate) struct Transfer<S: StateMachine> {
 
 impl<S: StateMachine> Transfer<S> {
     /// Cuts a piece whose start is known.
-    fn cut(&mut self, number: u64) {
+    fn cut(&mut self, number: u64, out: &Effects<Chain<S>>) {
+        let bytes = out.threshold("piece_bytes", PIECE_BYTES);
         let (command, client) = self.starts[number as usize].clone();
-        let (commands, _) =
-            fill_piece(self.frozen.state_machine().commands_after(command.as_ref()), PIECE_BYTES);
+        let (commands, _) = fill_piece(self.frozen.state_machine().commands_after(command.as_ref()), bytes);
         let sessions =
             self.frozen.sessions_after(client).map(|(client, call, output)| (client, call, output.clone()));
-        let (sessions, _) = fill_piece(sessions, PIECE_BYTES);
+        let (sessions, _) = fill_piece(sessions, bytes);
         let end = (commands.last().cloned().or(command), sessions.last().map(|it| it.0).or(client));
         let entries = (commands.is_empty() && sessions.is_empty()).then(|| self.entries.clone());
         if entries.is_none() && number + 1 == self.starts.len() as u64 {
@@ -65,10 +65,12 @@ impl<S: StateMachine> Transfer<S> {
 
 /// The tail's side.
 impl<S: StateMachine> Chain<S> {
-    pub(crate) fn sends_pieces(&self) -> bool {
+    pub(crate) fn sends_pieces(&self, out: &Effects<Self>) -> bool {
         // A tail that has restarted keeps no updates for the copy that it sent before.
         let begins = self.link.has.is_none() || self.link.catch_up.is_none();
-        self.configuration.serves && begins && self.state_machine().size() > Some(LARGE)
+        self.configuration.serves
+            && begins
+            && self.state_machine().size() > Some(out.threshold("large_bytes", LARGE))
     }
 
     /// Says whether the pieces on their way replace a copy that ends here.
@@ -92,7 +94,7 @@ impl<S: StateMachine> Chain<S> {
             Box::new(Transfer { frozen, entries, piece: Arc::new(none), starts: vec![(None, None)] })
         });
         if transfer.piece.number == 0 {
-            transfer.cut(0);
+            transfer.cut(0, out);
         }
         self.send(joining, Body::Piece(transfer.piece.clone()), out);
         self.transfer = Some(transfer);
@@ -109,7 +111,7 @@ impl<S: StateMachine> Chain<S> {
         if wanted == transfer.piece.number {
             return;
         }
-        transfer.cut(wanted);
+        transfer.cut(wanted, out);
         let piece = transfer.piece.clone();
         self.link.moved = true;
         self.send(from, Body::Piece(piece), out);

@@ -112,7 +112,7 @@ impl<S: StateMachine> Chain<S> {
             return out.redirect(from, self.configuration.tail().filter(|_| self.configuration.serves));
         }
         if !self.reads.waits(from) {
-            if self.reads.all().count() >= MOST_WAITING {
+            if self.reads.all().count() >= out.threshold("waiting_reads", MOST_WAITING) {
                 return out.redirect(from, None);
             }
             out.note(ChainEvent::TookRead { caller: from });

@@ -127,7 +127,7 @@ impl<S: StateMachine> Chain<S> {
     ///
     /// Spec: ChainReplication!SendState · §3.5
     fn send_state(&mut self, joining: NodeId, out: &mut Effects<Self>) {
-        if self.transfer.is_some() || self.sends_pieces() {
+        if self.transfer.is_some() || self.sends_pieces(out) {
             return self.send_piece(joining, out);
         }
         self.link.lacked_state = self.link.lacked_state.saturating_add(1);

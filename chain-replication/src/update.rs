@@ -67,7 +67,7 @@ impl<S: StateMachine> Chain<S> {
             return;
         }
         let next = self.last().next();
-        let window = next.plus(MOST_EARLY);
+        let window = next.plus(out.threshold("early_updates", MOST_EARLY));
         for (position, entry) in entries.iter().enumerate() {
             let index = first.plus(position);
             if index >= next && index < window {
@@ -161,7 +161,8 @@ impl<S: StateMachine> Chain<S> {
         }
         if self.link.catch_up.is_some() {
             self.kept.extend(answered);
-            let most = self.config.max_entries_per_update.saturating_mul(MOST_KEPT);
+            let most =
+                self.config.max_entries_per_update.saturating_mul(out.threshold("kept_messages", MOST_KEPT));
             self.kept.drain(..self.kept.len().saturating_sub(most));
         }
         self.acknowledge(out);

@@ -136,6 +136,8 @@ impl Node for ChainRaftNode {
     type Durable = Disk;
     type View = View;
 
+    const THRESHOLDS: &'static [(&'static str, usize)] = Chain::<Store>::THRESHOLDS;
+
     fn boot(id: NodeId, config: &Config, disk: Disk, out: &mut Effects<Self>) -> Self {
         if config.is_master(id) {
             return ChainRaftNode::Master(Master::boot(id, config, disk.raft, out));
