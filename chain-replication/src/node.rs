@@ -69,10 +69,6 @@ impl<S: StateMachine> Node for Chain<S> {
     type Durable = Persistent<S>;
     type View = View;
 
-    /// A server that restarts has the role and the epoch that it had before. If the master has taken it for dead
-    /// since, nobody of the later epoch listens to it, and it will hear of the new configuration.
-    ///
-    /// Spec: ChainReplication!Restart
     const THRESHOLDS: &'static [(&'static str, usize)] = &[
         ("large_bytes", 1),
         ("piece_bytes", 600),
@@ -82,6 +78,10 @@ impl<S: StateMachine> Node for Chain<S> {
         ("waiting_reads", 2),
     ];
 
+    /// A server that restarts has the role and the epoch that it had before. If the master has taken it for dead
+    /// since, nobody of the later epoch listens to it, and it will hear of the new configuration.
+    ///
+    /// Spec: ChainReplication!Restart
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         config
             .validate()

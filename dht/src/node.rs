@@ -104,11 +104,11 @@ impl Node for Chord {
     type Durable = Disk;
     type View = View;
 
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[("keys_per_parcel", 1)];
+
     /// The base begins as an ideal ring, and its members share the whole circle. Every other node has to join.
     ///
     /// Spec: Chord!Restart
-    const THRESHOLDS: &'static [(&'static str, usize)] = &[("keys_per_parcel", 1)];
-
     fn boot(me: NodeId, config: &Config, disk: Disk, out: &mut Out) -> Chord {
         let (mut disk, before) = (Stable::recovered(disk), config.base_before(me));
         let first_ring = || Pointers::new(before, config.base_after(me).take(config.successors).collect());

@@ -106,11 +106,11 @@ impl<S: StateMachine> Node for Server<S> {
     type Durable = Persistent<S::Command>;
     type View = Status;
 
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[("apply_bytes", 100)];
+
     /// "When servers start up, they begin as followers" (§5.2).
     ///
     /// Spec: Raft!Restart, RaftRejoin!Wipe · §5.2
-    const THRESHOLDS: &'static [(&'static str, usize)] = &[("apply_bytes", 100)];
-
     fn boot(id: NodeId, settings: &Settings, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         settings.validate().unwrap_or_else(|error| panic!("a server boots with valid settings: {error}"));
         assert!(settings.knows(id), "{id} must be a member of its own cluster, or a spare");

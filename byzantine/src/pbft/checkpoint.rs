@@ -59,7 +59,9 @@ impl<S: StateMachine> Replica<S> {
         if certificate.vote.seq > self.disk.low_mark() && may_move {
             Invalid::Malformed.unless(certificate.vote.phase == Phase::Checkpoint)?;
             certificate.verify(&self.config, out)?;
-            self.fetching = Fetching::from(from);
+            if !self.lacks_state() {
+                self.fetching = Fetching::from(from);
+            }
             self.stabilize(certificate.clone(), out);
         }
         Ok(())

@@ -17,6 +17,9 @@ pub(super) const CATCHES_UP: &str = "A Lagging Replica Catches Up";
 /// and some slack.
 const HOPS_PER_TIMEOUT: u32 = 40;
 
+/// This many must also fit between two ticks: a status, its answer, a request for pieces, a piece, and a sync before each.
+const HOPS_PER_TICK: u32 = 8;
+
 /// Retransmission has repaired earlier losses once every replica's status timer has fired this often in a calm cluster.
 const TICKS_TO_SETTLE: u32 = 4;
 
@@ -39,6 +42,8 @@ pub(super) struct Progress {
     fetched: BTreeMap<NodeId, BTreeSet<u64>>,
     /// The highest view for which a correct replica's timer has fired.
     timed_out_for: u64,
+    has_timed_a_client: bool,
+    has_judged_a_transfer: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,6 +93,7 @@ impl Progress {
         let Some(replica) = nodes.get(id).and_then(Pbft::replica) else { return Ok(()) };
         if let What::Handled { input, effects, .. } = &step.what {
             self.hop = replica.config.view_timeout / HOPS_PER_TIMEOUT;
+            self.hop = self.hop.min(replica.config.retransmit / HOPS_PER_TICK);
             self.primary_stays(replica, effects, nodes, step.at)?;
             self.catches_up(replica, input, effects, nodes, step.at)?;
             self.note_calm(replica, input);
@@ -98,6 +104,16 @@ impl Progress {
             false => self.changing.remove(&id),
         };
         Ok(())
+    }
+
+    pub(super) fn not_checked(&self, property: &str) -> Option<&'static str> {
+        match property {
+            NO_STARVATION if !self.has_timed_a_client => Some("no backup had to wait for a request"),
+            CATCHES_UP if !self.has_judged_a_transfer => {
+                Some("no replica fetched a state while the network was timely")
+            }
+            _ => None,
+        }
     }
 
     fn end(&mut self, what: Pending, now: Time) {
@@ -164,8 +180,15 @@ impl Progress {
             let (call, is_calm) =
                 ((first.request.body.client, first.since), replica.config.replica_ids().all(has_settled));
             self.timed.insert(id, Timed { view, call, since: now, timeout, is_calm });
+            self.has_timed_a_client = true;
         }
-        Ok(())
+        let is_excused = replica.disk.is_changing || replica.is_primary() || replica.lacks_state();
+        let is_timed = replica.waiting.is_empty() || self.timed.contains_key(&id);
+        require(
+            is_timed || is_excused,
+            NO_STARVATION,
+            format_args!("{id} has a waiting client, and no timer"),
+        )
     }
 
     /// Liars alone force no view change, and no timer fires on a correct primary in a calm cluster.
@@ -218,7 +241,13 @@ impl Progress {
         now: Time,
     ) -> Result<(), Violation> {
         let (id, seq) = (replica.id, replica.disk.low_mark());
-        if effects.iter().any(|effect| matches!(effect, Effect::Event(Event::Installed { .. }))) {
+        let has =
+            |is_it: fn(&Event) -> bool| effects.iter().any(|it| matches!(it, Effect::Event(it) if is_it(it)));
+        let has_installed = has(|event| matches!(event, Event::Installed { .. }));
+        self.has_judged_a_transfer |= has_installed && self.is_timely(now);
+        // A new view may name a later checkpoint, and a large state may need a longer time limit.
+        if has_installed || has(|event| matches!(event, Event::Entered { .. })) || replica.fetching.is_slow()
+        {
             self.fetched.remove(&id);
         }
         if !replica.lacks_state() || !matches!(input, Input::Timer(Timer::Status)) || !self.is_timely(now) {

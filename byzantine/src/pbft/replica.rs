@@ -106,7 +106,7 @@ impl<S: StateMachine> Replica<S> {
             Message::Decided(decided) => self.on_decided(decided, out)?,
             Message::Stable(certificate) => self.on_stable(from, certificate, out)?,
             Message::Fetch { seq, index } => self.on_fetch(from, *seq, *index, out),
-            Message::Piece(piece) => self.on_piece(piece, out)?,
+            Message::Piece(piece) => self.on_piece(from, piece, out)?,
             Message::Reply(_) => return Err(Invalid::Malformed),
         }
         self.settle(out);

@@ -8,6 +8,8 @@
 //! 1. A replica that tells another of its checkpoint keeps that state, until the other sends its next status.
 //! 2. A replica whose transfer moves sends no status, and takes no later checkpoint.
 //! 3. One request fetches many pieces.
+//!
+//! A liar could misuse the second rule by sending pieces slowly. So each source has a time limit, which doubles whenever one runs out.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use core::mem;
 
@@ -24,15 +26,18 @@ use crate::merkle::{Tree, leaf_hash, verify_inclusion};
 const FETCH_BYTES: u32 = 2 << 20;
 const MAX_PIECES_PER_FETCH: u32 = 256;
 
+/// The first source of a transfer has this many ticks of the status timer.
+const FIRST_TIME_LIMIT: u64 = 8;
+
 /// The transfer of the stable checkpoint, while the replica lacks its state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Fetching {
     /// The replica that is asked for pieces.
     source: NodeId,
-    /// A piece has arrived since `source` was chosen.
-    has_answered: bool,
-    /// A piece has arrived since the status timer last fired.
-    has_moved: bool,
+    /// The ticks since the source was chosen, the tick of its last piece, and the ticks that it may take.
+    ticks: u64,
+    answered_at: Option<u64>,
+    time_limit: u64,
     /// The verified pieces up to the first gap, and those that have overtaken a missing one.
     pieces: Vec<String>,
     ahead: BTreeMap<u64, String>,
@@ -52,12 +57,25 @@ pub(super) enum Transfer {
 impl Fetching {
     pub(super) fn from(source: NodeId) -> Fetching {
         let (pieces, ahead) = (Vec::new(), BTreeMap::new());
-        Fetching { source, has_answered: false, has_moved: false, pieces, ahead, asked_until: 0 }
+        Fetching {
+            source,
+            ticks: 0,
+            answered_at: None,
+            time_limit: FIRST_TIME_LIMIT,
+            pieces,
+            ahead,
+            asked_until: 0,
+        }
     }
 
     /// Only the source may name a later checkpoint, and only instead of sending pieces. Otherwise a liar could restart the transfer for ever.
     pub(super) fn may_start_again(&self, from: NodeId) -> bool {
-        from == self.source && !self.has_answered
+        from == self.source && self.answered_at.is_none()
+    }
+
+    /// Says whether a source has run out of time.
+    pub(super) fn is_slow(&self) -> bool {
+        self.time_limit > FIRST_TIME_LIMIT
     }
 }
 
@@ -68,24 +86,33 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(super) fn fetch_anew(&mut self, out: &mut Out<S>) {
-        self.fetching = Fetching::from(self.fetching.source);
+        self.fetching.pieces.clear();
+        self.fetching.ahead.clear();
+        self.fetching.answered_at = None;
         if self.lacks_state() {
             self.fetch(out);
         }
     }
 
-    /// Asks again for what is missing. If nothing has arrived since the last time, the next replica in turn is asked, because the last
-    /// one may be down, behind, or a liar.
+    /// Lets pieces flow, asks once more if they have stopped, and then turns to the next replica. The last one may be down, behind, or a liar.
     pub(super) fn fetch_again(&mut self, out: &mut Out<S>) -> Transfer {
-        let has_moved = mem::take(&mut self.fetching.has_moved);
-        if !has_moved {
-            let next = |node: NodeId| NodeId(node.0 % self.config.replicas + 1);
-            let source = next(self.fetching.source);
-            self.fetching.source = if source == self.id { next(source) } else { source };
-            self.fetching.has_answered = false;
+        let Fetching { source, ticks, answered_at, time_limit, .. } = &mut self.fetching;
+        let silence = answered_at.map(|tick| *ticks - tick);
+        *ticks += 1;
+        match silence {
+            _ if *ticks >= *time_limit => *time_limit = time_limit.saturating_mul(2),
+            Some(0) => return Transfer::Moving,
+            Some(1) => {
+                self.fetch(out);
+                return Transfer::Moving;
+            }
+            _ => {}
         }
+        let next = |node: NodeId| NodeId(node.0 % self.config.replicas + 1);
+        *source = if next(*source) == self.id { next(self.id) } else { next(*source) };
+        (*ticks, *answered_at) = (0, None);
         self.fetch(out);
-        if has_moved { Transfer::Moving } else { Transfer::Stalled }
+        Transfer::Stalled
     }
 
     fn fetch(&mut self, out: &mut Out<S>) {
@@ -100,7 +127,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Spec: Pbft!Install
-    pub(super) fn on_piece(&mut self, piece: &Piece, out: &mut Out<S>) -> Result<(), Invalid> {
+    pub(super) fn on_piece(&mut self, from: NodeId, piece: &Piece, out: &mut Out<S>) -> Result<(), Invalid> {
         let Piece { seq, index, count, root, ref proof, ref text } = *piece;
         let is_missing =
             index >= self.fetching.pieces.len() as u64 && !self.fetching.ahead.contains_key(&index);
@@ -111,8 +138,10 @@ impl<S: StateMachine> Replica<S> {
         };
         Invalid::Digest.unless(state_digest(count, root) == digest)?;
         Invalid::Digest.unless(verify_inclusion(leaf_hash(text.as_bytes()), index, count, proof, root))?;
-        let Fetching { has_answered, has_moved, pieces, ahead, asked_until, .. } = &mut self.fetching;
-        (*has_answered, *has_moved) = (true, true);
+        let Fetching { source, ticks, answered_at, pieces, ahead, asked_until, .. } = &mut self.fetching;
+        if from == *source {
+            *answered_at = Some(*ticks);
+        }
         ahead.insert(index, text.clone());
         while let Some(next) = ahead.remove(&(pieces.len() as u64)) {
             pieces.push(next);
@@ -129,6 +158,7 @@ impl<S: StateMachine> Replica<S> {
         out.note(Event::Installed { seq, digest, pieces: count });
         self.disk.write(Record::Checkpointed(seq, Shared::new(pieces)), out);
         self.forget_executed_requests();
+        self.fetching = Fetching::from(self.fetching.source);
         self.follow_low_mark(out);
         // By the next tick, the others may have cut the batches after this state from their logs.
         self.execute(out);

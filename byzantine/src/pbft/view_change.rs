@@ -203,6 +203,10 @@ impl<S: StateMachine> Replica<S> {
         }
         if self.disk.low_mark() > low {
             self.follow_low_mark(out);
+            if self.lacks_state() {
+                // No replica keeps this state for it yet.
+                self.send_to_others(&Message::Status(self.status()), out);
+            }
         }
         let low = self.disk.low_mark();
         let open = new_view.body.pre_prepares.iter().filter(|vote| vote.body.seq > low);

@@ -2,6 +2,7 @@
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
+    string::String,
 };
 
 use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, StateMachine, Step, Violation, What};
@@ -155,6 +156,10 @@ impl<S: StateMachine> Observer<Pbft<S>> for Watch<S> {
         let Place::Node(id) = step.place else { return self.progress.observe(step, nodes, true) };
         self.check_safety(id, step, nodes)?;
         self.progress.observe(step, nodes, self.disks[&id].1.is_empty())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        self.progress.not_checked(property).map(String::from)
     }
 }
 

@@ -85,11 +85,11 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     type Durable = Acceptor<S>;
     type View = View;
 
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[("large_bytes", 1), ("bytes_per_heartbeat", 400)];
+
     /// Restores the snapshot, and begins to execute once more what was known to be chosen after it.
     ///
     /// Spec: MultiPaxos!Restart
-    const THRESHOLDS: &'static [(&'static str, usize)] = &[("large_bytes", 1), ("bytes_per_heartbeat", 400)];
-
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         config.validate().unwrap_or_else(|error| panic!("a phase-1 and a phase-2 quorum intersect: {error}"));
         let servers: Arc<[NodeId]> = config.servers().into();

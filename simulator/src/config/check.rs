@@ -213,6 +213,7 @@ pub enum ConfigError {
         "rule {rule} of the scenario targets \"it\", and waits for no predicate that would say who that is; write when = \"…\", or name somebody"
     )]
     Nobody { rule: usize },
+    /// An error of the liars or of a scenario's calls. The text says which.
     #[error("{0}")]
     Liars(String),
 }

@@ -124,7 +124,7 @@ impl Config {
                 }
                 _ => continue,
             };
-            return Err(ConfigError::Nodes(format!("the call \"{request}\" {why}")));
+            return Err(ConfigError::Liars(format!("the call \"{request}\" {why}")));
         }
         Ok(())
     }

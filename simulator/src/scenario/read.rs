@@ -141,14 +141,11 @@ impl Reader<'_> {
         self.only(&table, &["at", "who", "request"])?;
         let at = self.needed(&table, "at", |r, value| r.moment(value).and_then(|_| r.string(value)))?;
         let request = self.needed(&table, "request", Reader::string)?;
-        match self.needed(&table, "who", Reader::who)? {
-            Who::Node(node) if !request.trim().is_empty() => {
-                Ok(format!("{} {node} {request}", at.replace(' ', "")))
-            }
-            _ => {
-                Err(self.error(table.at, "a call has a request, and goes to one node, such as \"n5\"".into()))
-            }
-        }
+        let who = self.needed(&table, "who", Reader::string)?;
+        let call = format!("{} {who} {request}", at.replace(' ', ""));
+        let what = "a call has a request, and goes to one node, such as who = \"n5\"";
+        let is_valid = !who.contains(' ') && Config::new(0).set_knob(CALL, &call).is_ok();
+        if is_valid { Ok(call) } else { Err(self.error(table.at, what.into())) }
     }
 
     fn action(&self, value: Value<'_>) -> Read<Action> {

@@ -2,7 +2,7 @@
 //!
 //! A client may give up without a word, and its call would then be the oldest, and win every lock. So a driver pauses a call for which
 //! the client has not asked in `lock_timeout`: it repeats no question and retries no aborted attempt, but still passes an answer on.
-//! Later it forgets the call. To the groups, both look like a crash of the driver:
+//! It redirects the client, so that one that still waits asks again. Later it forgets the call. To the groups, both look like a crash of the driver:
 //!
 //! 1. A coordinator that has not decided aborts after `lock_timeout`.
 //! 2. A prepared participant repeats its vote until the coordinator tells it the outcome.
@@ -128,6 +128,7 @@ impl Spanner {
         if silence <= self.config.lock_timeout {
             self.ask(client, true, out);
         } else if silence <= self.config.lock_timeout.saturating_mul(MOST_TIMEOUTS) {
+            out.redirect(run.caller, None);
             out.set_timer(Timer::Again(client), after(self.config.retry.saturating_mul(1 << run.backoffs)));
         } else {
             self.runs.remove(&client);

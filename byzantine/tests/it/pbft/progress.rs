@@ -85,3 +85,21 @@ fn a_state_transfer_ends_although_later_checkpoints_become_stable() {
     cluster.deliver();
     assert_eq!(cluster.node(3).replica().unwrap().state().state_machine(), &Digits(12_345_678));
 }
+
+/// n1 names a checkpoint first, and then sends one piece for each tick.
+#[test]
+fn a_liar_that_sends_pieces_slowly_runs_out_of_time() {
+    let mut cluster = Cluster::with(Config { piece_bytes: 1, ..Config::new(4) }, 5, |_| Ok(()));
+    cluster.isolate(3);
+    (1..=16).for_each(|digit| _ = call(&mut cluster, digit));
+    cluster.heal();
+    cluster.hand(1, 3, Message::Stable(cluster.disk(1).stable.clone().unwrap()));
+    let ticks = (0..100).find(|tick| {
+        let is_held =
+            |message: &Message<Digits>| matches!(message, Message::Piece(piece) if piece.index > *tick);
+        cluster.deliver_if(|it| it.from != NodeId(1) || !is_held(&it.message));
+        cluster.fire(3, Timer::Status);
+        status(&cluster, 3).executed == 16
+    });
+    assert_eq!(ticks, Some(8));
+}

@@ -53,7 +53,7 @@ fn scripted<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>
     let mut requests = Vec::new();
     for ScriptedCall { client, request, .. } in config.scripted_calls() {
         let wrong = |examples| {
-            ConfigError::Nodes(format!("the call \"{request}\" is no request; examples: {examples}"))
+            ConfigError::Liars(format!("the call \"{request}\" is no request; examples: {examples}"))
         };
         requests.push((client, A::typed(client, &request).map_err(wrong)?));
     }

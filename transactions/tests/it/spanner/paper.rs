@@ -254,6 +254,8 @@ fn a_call_that_its_driver_has_forgotten_takes_effect_once() {
         cluster.fire(2, Timer::Again(write.client));
         assert_eq!((cluster.network.len(), cluster.node(2).calls().count()), (0, calls));
     }
+    assert_eq!(cluster.answers_to(write), [&synod_protocol::Answer::Elsewhere(None)]);
+    cluster.answers.clear();
     settle(&mut cluster);
     cluster.call(2, 1, 1, request);
     let read = cluster.call(1, 2, 1, txn(&[X, Y], &[]));
