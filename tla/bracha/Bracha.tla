@@ -86,4 +86,8 @@ Totality == \A s \in Correct : \A c \in delivered[s] :
                 /\ Cardinality({t \in Correct : c \in ready[t]}) >= Vouchers
                 /\ \A t \in Correct : c \in ready[t] \/ IsNew(c, ready[t])
                 /\ Cardinality(Correct) >= ReadyQuorum
+
+(* All correct servers deliver each broadcast of a correct sender. *)
+Validity == <>(\A c \in Claim, s \in Correct :
+                   c.sender \in Correct => \E d \in delivered[s] : d.sender = c.sender /\ d.number = c.number)
 ==============================================================================

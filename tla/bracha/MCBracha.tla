@@ -4,6 +4,10 @@
 EXTENDS Bracha
 
 OneBroadcast == [sender : {"n1"}, number : {1}, value : {"x", "y"}]
+TwoNumbers == [sender : {"n1"}, number : {1, 2}, value : {"x"}]
+TwoSenders == [sender : {"n1", "n2"}, number : {1}, value : {"x"}]
+
+LiveSpec == Spec /\ WF_vars(Next)
 
 \* This witness must fail: a server delivers another value than it has echoed.
 WitOtherValue == \A s \in Correct : \A c \in delivered[s], d \in echoed[s] : c = d

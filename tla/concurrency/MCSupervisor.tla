@@ -25,6 +25,11 @@ Rest == [top |-> Sup("none", 1, "infinity", "rest_for_one", 1),
          b |-> Worker("top", 3, "permanent", "infinity"),
          c |-> Worker("top", 4, "permanent", "limit")]
 
+Apart == [top |-> Sup("none", 1, "infinity", "one_for_one", 2),
+          a |-> Worker("top", 2, "transient", "infinity"),
+          b |-> Worker("top", 3, "temporary", "infinity"),
+          c |-> Worker("top", 4, "permanent", "infinity")]
+
 (* The supervisor mid has the worker b. Its own shutdown is the parameter. *)
 Nested(shutdown) == [top |-> Sup("none", 1, "infinity", "one_for_all", 2),
                      mid |-> Sup("top", 2, shutdown, "one_for_one", 0),
@@ -58,6 +63,21 @@ MCSpec == MCInit /\ [][MCNext]_mcvars
 (* For the cfg without a name. A bounded model ends somewhere, and TLC     *)
 (* would call that a deadlock.                                             *)
 EndlessSpec == MCInit /\ [][MCNext \/ UNCHANGED mcvars]_mcvars
+
+------------------------------------------------------------------------------
+(* Liveness: after the last fault, the tree runs again or has ended.       *)
+(* A worker with a time limit may ignore the signal to stop.               *)
+Deaf == {p \in Place : Children(p) = {} /\ Tree[p].shutdown = "limit"}
+MCWork == (\E p \in Place : Work(p)) /\ \A p \in Deaf : proc'[p].reason = "none"
+LiveSpec == MCInit /\ [][MCNext]_mcvars /\ WF_mcvars(MCWork)
+
+IsUp == \A p \in Place :
+            /\ Tree[p].restart = "permanent" => (proc[p].alive /\ proc[p].acked /\ proc[p].reason = "none")
+            /\ sup[p].stop \cup sup[p].start \cup sup[p].retry = {}
+            /\ Tree[p].parent # "none" => (proc[p].alive <=> pid[p] # 0)
+HasEnded == faults > 0 /\ \A p \in Place : ~proc[p].alive
+
+Settles == <>[](IsUp \/ HasEnded)
 
 ------------------------------------------------------------------------------
 (* The witness: this must fail.                                            *)

@@ -244,8 +244,52 @@ Supervised == \A s \in Place : \A c \in Children(s) :
                   (ReadsMail(s) /\ sup[s].retry = {} /\ Tree[c].restart = "permanent")
                       => (RunsUnder(s, c) \/ Exits(s, c) # {})
 
-Intensity == \A s \in Place : sup[s].restarts <= Tree[s].intensity
+Intensity == \A s \in Place : sup[s].restarts \in 0..Tree[s].intensity
 
 (* This holds only as long as no supervisor is killed.                     *)
 NoOrphan == \A p \in Place : ~IsOrphan(p)
+
+(* A supervisor that reads the exit of a child that is not permanent makes *)
+(* a restart, or gives up, exactly if a transient child has crashed.       *)
+TransientAfterCrash ==
+    [][\A m \in signals \ signals' : \A s \in {Tree[m.child].parent} :
+           (m.type \in Reasons /\ Tree[m.child].restart # "permanent" /\ m.child \notin sup[s].stop)
+               => ((sup'[s].restarts > sup[s].restarts \/ proc'[s].reason # "none")
+                       <=> (Tree[m.child].restart = "transient" /\ m.type \in {"error", "killed"}))]_vars
+
+(* A start never replaces a process that still runs, not even an orphan.   *)
+NoProcessIsReplaced == [][\A p \in Place : proc[p].alive => proc'[p].life = proc[p].life]_vars
+
+(* A restart stops only the siblings that the strategy names.              *)
+OthersRunOn ==
+    [][\A s \in Place : sup'[s].restarts > sup[s].restarts => \A d \in sup'[s].stop :
+           \/ Tree[s].strategy = "one_for_all"
+           \/ Tree[s].strategy = "rest_for_one" /\ \E c \in sup'[s].start \ sup'[s].stop : Tree[c].rank < Tree[d].rank]_vars
+
+(* A process begins to stop only if its supervisor asks it to or is gone,  *)
+(* if it fails to start, or if it has used up its restarts.                *)
+StopsHaveACause ==
+    [][\A p \in Place : (proc[p].reason = "none" /\ proc'[p].reason # "none") =>
+           \/ ~IsRoot(p) /\ proc'[p].reason = "shutdown" /\ FromParent("stop", p) \in signals
+           \/ ~IsRoot(p) /\ proc'[p].reason = "killed" /\ ~(proc[Tree[p].parent].alive /\ RunsUnder(Tree[p].parent, p))
+           \/ /\ Children(p) # {} /\ (signals' # signals \/ sup[p].retry # {})
+              /\ ~proc[p].acked \/ sup[p].restarts >= Tree[p].intensity]_vars
+
+(* A supervisor has asked a child to stop only while it waits for its end. *)
+StopsAreAwaited ==
+    \A m \in signals : \A s \in {Tree[m.child].parent} :
+        (m.type \in {"stop", "kill"} /\ proc[s].alive /\ proc[s].life = m.link) => m.child \in sup[s].waits \cap sup[s].stop
+
+(* Each answer to a start belongs to the start that is under way.          *)
+AnswersAreAwaited ==
+    \A m \in {n \in signals : n.type \in {"started", "failed"}} : \A s \in {Tree[m.child].parent} :
+        m.link > 0 /\ ((proc[s].alive /\ proc[s].life = m.link) => m.child \in sup[s].waits \cap sup[s].start)
+
+(* A supervisor with no plan knows exactly the children that run, or whose *)
+(* exits it has yet to read. A dead one knows nothing.                     *)
+KnowsItsChildren ==
+    \A s \in Place : \A c \in Children(s) :
+        /\ ~proc[s].alive => (pid[c] = 0 /\ sup[s] = NoPlan)
+        /\ (proc[s].alive /\ sup[s].stop \cup sup[s].start = {}) =>
+               (pid[c] # 0 <=> (RunsUnder(s, c) \/ \E m \in signals : m.child = c /\ m.link = proc[s].life))
 ==============================================================================

@@ -184,6 +184,9 @@ Rings == {ring \in SUBSET Members : ring # {} /\ {Best(s) : s \in ring} = ring}
 OneOrderedRing == /\ Cardinality(Rings) = 1
                   /\ \A ring \in Rings : \A s, t \in ring : ~Between(s, t, Best(s))
 
+\* A server that has left stays out until it returns, and is none of the base.
+LeftStayOut == \A s \in left : pred[s] = None /\ s \notin Base
+
 (* Invariants of the store. *)
 
 \* Each key is on one disk, or in one parcel that has not been taken.

@@ -24,24 +24,60 @@ Notifies(t, s) == t \in Members /\ succ[t][1] = s
 MCTell(s) == told = {} /\ TellState(s)
 MCLose    == told # {} /\ told' = {} /\ UNCHANGED <<pred, succ, left, storeVars>>
 
-MCRing ==
-    \/ MCLose
-    \/ \E s \in MayFail : Restart(s)
-    \/ \E s \in MayLeave : Leave(s) \/ Return(s)
-    \/ \E s \in Server : MCTell(s)
+MCRepair ==
     \/ \E s \in Server, m \in told : Join(s, m) \/ StabilizeFromSuccessor(s, m) \/ StabilizeFromPredecessor(s, m)
     \/ \E s \in Members : IsSilent(succ[s][1]) /\ DropSuccessor(s)
     \/ \E s, t \in Members : Notifies(t, s) /\ Rectify(s, t)
     \/ \E s, t \in Members : Notifies(t, s) /\ IsSilent(pred[s]) /\ ReplacePredecessor(s, t)
 
-MCStore == \E s \in Server :
-    \/ \E k \in Key, v \in Value : Put(s, k, v) \/ Get(s, k, v)
+MCRing ==
+    \/ MCLose
+    \/ \E s \in MayFail : Restart(s)
+    \/ \E s \in MayLeave : Leave(s) \/ Return(s)
+    \/ \E s \in Server : MCTell(s)
+    \/ MCRepair
+
+MCMove == \E s \in Server :
     \/ \E t \in Server \ {s}, keys \in SUBSET Key : keys # {} /\ Cardinality(parcels) < MostParcels /\ Give(s, t, keys)
     \/ \E p \in parcels : Take(s, p)
     \/ Forget(s)
 
+MCStore == MCMove \/ \E s \in Server, k \in Key, v \in Value : Put(s, k, v) \/ Get(s, k, v)
+
 RingSpec  == Init /\ [][MCRing]_vars
 StoreSpec == Init /\ [][MCStore]_vars
+
+------------------------------------------------------------------------------
+(* Liveness. As in Zave's model, members read only states that are current. *)
+Current == {StateOf(s) : s \in Members}
+Untold == {s \in Server : StateOf(s) \notin told}
+
+MCRefresh ==
+    \/ told \ Current # {} /\ told' = told \cap Current /\ UNCHANGED <<pred, succ, left, storeVars>>
+    \/ told \subseteq Current /\ \E s \in Untold : (\A t \in Untold \cap Members : Place[s] <= Place[t]) /\ TellState(s)
+
+MCMend  == MCRefresh \/ (told = Current /\ MCRepair)
+\* The members of the base try to leave too.
+MCChurn == told = Current /\ \E s \in MayLeave \cup Base : Leave(s) \/ Return(s)
+
+LiveSpec  == Init /\ [][MCMend \/ MCChurn]_vars /\ WF_vars(MCMend)
+ChurnSpec == Init /\ [][MCMend \/ MCChurn]_vars /\ WF_vars(MCMend) /\ SF_vars(MCChurn)
+
+\* All that have not left are members, and each has its neighbours as its predecessor and its successors.
+IsIdeal == /\ Members = Server \ left
+           /\ \A s \in Members : \A i \in 1..R :
+                  /\ succ[s][i] \in Members /\ pred[succ[s][i]] = Extended(s)[i]
+                  /\ \A t \in Members : ~Between(Extended(s)[i], t, succ[s][i])
+
+\* The ring becomes ideal, unless its one further server leaves and returns for ever.
+BecomesIdeal == []<>(IsIdeal \/ left = {}) /\ []<>(IsIdeal \/ left # {})
+
+ComesAndGoes == []<>(left = {}) /\ []<>(left = MayLeave)
+
+MoveSpec == Init /\ [][MCMove]_vars /\ WF_vars(MCMove)
+
+ParcelsArrive == <>[](/\ Cardinality({p \in parcels : p.items # {}}) = MostParcels
+                      /\ waiting = {} /\ UNION {store[s] : s \in Server} = latest)
 
 ------------------------------------------------------------------------------
 (* Witnesses: these must fail. *)

@@ -42,6 +42,15 @@ LiveSpec == /\ MCSpec
 
 Convergence == (~Agree) ~> Agree
 
+(* Rumours are enough if nobody restarts, and a site loses interest only   *)
+(* in an update that it has told.                                          *)
+EagerNext == \E s \in Server : \/ MCWrite(s) \/ MCTell(s) \/ MCHear(s)
+                               \/ (\E u \in hot[s] \cap rumours : LoseInterest(s, u)) /\ UNCHANGED writes
+
+EagerSpec == MCInit /\ [][EagerNext]_all /\ WF_all(EagerNext)
+
+RumoursEnd == <>[](\A s \in Server : hot[s] = {})
+
 ------------------------------------------------------------------------------
 \* A witness, which must fail: all sites hold a death certificate while the old copy still travels.
 WitDeleted == ~(Agree /\ \E s \in Server : \E u \in database[s], v \in rumours : u.value = "deleted" /\ v.value # "deleted")

@@ -88,10 +88,13 @@ NoUpdateIsLost ==
     [][\A s \in Server : \A u \in database[s] :
            \E v \in database'[s] : v.key = u.key /\ (v = u \/ IsNewer(v, u))]_vars
 
-(* Of two different updates of one key, one is the newer. *)
+(* Of two different updates of one key, exactly one is the newer. *)
 VersionsAreUnique ==
     LET all == rumours \cup supplies \cup UNION {database[s] : s \in Server}
-    IN  \A u, v \in all : (u.key = v.key /\ u # v) => (IsNewer(u, v) \/ IsNewer(v, u))
+    IN  \A u, v \in all : (u.key = v.key /\ u # v) => (IsNewer(u, v) # IsNewer(v, u))
+
+(* A site spreads only what it holds, and so no outdated update. *)
+RumoursAreHeld == \A s \in Server : hot[s] \subseteq database[s]
 
 Agree == \A s, t \in Server : database[s] = database[t]
 ==============================================================================

@@ -88,6 +88,14 @@ StatusesOnlyRise ==
     [][\A s \in Server : \/ list'[s] = Booted(s, Own(s))
                          \/ \A m \in Server : ~Overrides(list[s][m], list'[s][m])]_vars
 
+(* A member never accuses itself. It raises its incarnation only to rejoin *)
+(* or to refute an accusation.                                             *)
+OwnStatusHasACause ==
+    [][\A s \in Server :
+           /\ list'[s][s].state \in {"alive", "left"}
+           /\ list'[s][s].incarnation > Own(s).incarnation =>
+                  (Own(s).state = "left" \/ Status(Own(s).incarnation, "suspect") \in said[s])]_vars
+
 (* An accusation against a member that is up ends. *)
 Clears(s, m) == (list[s][m].state \in {"suspect", "failed"}) ~> (list[s][m].state \in {"alive", "left"})
 ==============================================================================

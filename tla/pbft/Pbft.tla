@@ -189,4 +189,31 @@ CommitsSurviveViewChanges ==
 
 (* A log is cut only where a correct replica has the state. *)
 StableStatesExist == \A r \in Correct : \E s \in Correct : taken[s] >= low[r]
+
+(* A log has only what lies between the water marks, and pre-prepares only of the view that its replica is in. *)
+LogsAreCurrent ==
+    \A r \in Correct : /\ \A p \in accepted[r] \cup prepared[r] : low[r] < p.seq /\ p.seq <= low[r] + Window
+                       /\ \A p \in accepted[r] : p.view = view[r] /\ ~changing[r]
+                       /\ \A p, q \in prepared[r] : p.seq = q.seq => p = q
+
+(* A prepare follows the pre-prepare of the primary, and a commit follows the same replica's prepare. *)
+PhasesAreInOrder ==
+    \A m \in votes :
+        /\ m.phase = "Commit" => [m EXCEPT !.phase = "Prepare"] \in votes
+        /\ m.phase = "Prepare" => \A s \in Seats :
+               (s.seat = m.view % Cardinality(Seats) /\ s.server \in Correct) => [m EXCEPT !.from = s.server] \in votes
+
+NoDoubleVote == \A m \in votes : \A n \in votes : (n.seq = m.seq /\ n = [m EXCEPT !.digest = n.digest]) => n = m
+
+(* A state is the result of batches that were committed. *)
+StatesAreCommitted == \A r \in Correct : \A n \in 1..taken[r] : \E s \in Correct : \E c \in committed[s] : c.seq = n
+
+(* A replica never goes back: not to an earlier view or checkpoint, and not to the change to a view that it has entered. *)
+NoStepBack ==
+    [][\A r \in Correct : /\ view'[r] >= view[r] /\ low'[r] >= low[r] /\ taken'[r] >= taken[r]
+                          /\ (view'[r] = view[r] /\ ~changing[r]) => ~changing'[r]]_vars
+
+(* A replica that has asked for a view votes no more in an earlier one. *)
+ViewChangesAreFinal ==
+    [][\A m \in votes' \ votes : m.phase # "Checkpoint" => \A c \in changes : c.from = m.from => c.view <= m.view]_vars
 ==============================================================================

@@ -88,6 +88,9 @@ MCNext == \E s \in Server :
     \/ MCRestart(s)
 
 MCSpec == Init /\ [][MCNext]_vars
+LiveSpec == MCSpec /\ WF_vars(MCNext)
+
+CallsAreAnswered == <>[](\A p \in Scene : running[p.at] = {} /\ \E a \in answered : a.id = p.call.id /\ p.call.val \in {{}, a.copy.val})
 
 ------------------------------------------------------------------------------
 \* A read returns a write that is not answered, and that no server but its own would have without the read.

@@ -84,6 +84,8 @@ AfterFirstCensus == {s \in {"s1"} : census[s] # {} /\ msgs # {} /\ Id(3) \notin 
 CensusPuts(s) == {c \in MCPuts(s) : c.id = Id(3) => msgs # {} /\ census["s1"] = {}}
 CensusSendable(s) == {m \in MCSendable(s) : m.to = s => Id(4) \in ledger.acked}
 
+QuietCensus == {s \in OrderlyCensus : disk["s2"].entries = {}}
+
 StayOpen(s) == {}
 OnlyGets(s) == {c \in calls[s] : c.work = "get"}
 Nobody == {}
@@ -150,6 +152,18 @@ MCNext == \E s \in Server :
     \/ MCBeginCensus(s) \/ EndCensus(s) \/ MCRestart(s) \/ MCWipe(s)
 
 MCSpec == Init /\ [][MCNext]_vars
+LiveSpec == MCSpec /\ WF_vars(MCNext)
+
+(* Liveness, in scenes whose calls stay open. *)
+CallsAreAnswered == <>(\A p \in Plans : /\ (\E c \in calls[p.at] : c.id = p.call.id /\ c.answered)
+                                        /\ (p.kind = "put" => p.call.id \in ledger.acked))
+
+\* Handoffs and read repair bring each put to all its homes, and the stand-ins then drop it.
+PutsGoHome == <>[](\A p \in {q \in Plans : q.kind = "put"}, s \in Server :
+                       (s \in Homes(p.call.key)) = (\E v \in VersionsAt(s, p.call.key).live : v.by = p.call.id))
+
+\* This holds if the census begins after the last hint has gone home.
+TombstonesAreCollected == <>(Id(2) \in ledger.acked /\ \A s \in Server : disk[s].entries = {} /\ census[s] = {})
 
 ------------------------------------------------------------------------------
 \* R + W > N, and yet a get misses a put: the put went to a stand-in, and the get to the home.

@@ -77,4 +77,6 @@ OnlyProbesCount == \A k \in Link :
     breaker[k].circuit = "HalfOpen" => breaker[k].passed + Cardinality(breaker[k].current) = breaker[k].sent
 
 TripsInTime == \A k \in Link : breaker[k].failed < Failures
+
+TicketsAreUnique == \A k \in Link : breaker[k].current \cap breaker[k].late = {}
 ==============================================================================

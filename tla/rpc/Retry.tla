@@ -123,4 +123,19 @@ AtMostOnce == \A c \in Call : Cardinality(Executions(c)) <= 1
 
 \* A server refuses to begin a call only if it is executing it, or has done so.
 NoCallIsLost == \A s \in Node : \A c \in seen[s] : IsRunning(s, c) \/ Executions(c) # {}
+
+\* Only callers have calls, a server has no more jobs than workers, and no two of either have one serial number.
+WorkIsBounded ==
+    \A n \in Node : /\ IsServer(n) => calls[n] = {}
+                    /\ Cardinality(running[n]) <= Workers
+                    /\ \A j, k \in calls[n] : j.serial = k.serial => j = k
+                    /\ \A j, k \in running[n] : j.serial = k.serial => j = k
+
+\* Calls go down and answers go up, one layer at a time.
+NoLayerIsSkipped ==
+    \A n \in Node : /\ Layer[n] > 1 => \A k \in calls[n] : k.call \in tries[n]
+                    /\ ~IsServer(n) => \A a \in answers[n] : \E m \in Below(n) : a \in answers[m]
+
+\* Each attempt counts towards the limit of its call.
+AttemptsAreCounted == [][tries' # tries => calls' # calls]_vars
 ==============================================================================

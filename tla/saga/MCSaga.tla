@@ -16,4 +16,15 @@ Crossing == {Asked(1, 1, <<S("append", 0), S("take", 1)>>, 2), Asked(2, 1, <<S("
 
 \* One client has two sagas, so the second one replaces the barriers of the first.
 Successive == {Asked(1, 1, <<S("append", 0), S("take", 1)>>, 2), Asked(1, 2, <<S("append", 0)>>, 1)}
+
+\* Two sagas read one key, and each also writes a key: one that same key, and the other its own.
+Sharing == {Asked(1, 1, <<S("read", 0), S("append", 1)>>, 2), Asked(2, 1, <<S("read", 0), S("append", 0)>>, 2)}
+
+\* Two clients number their sagas differently.
+Unequal == {Asked(1, 1, <<S("append", 0)>>, 1), Asked(2, 2, <<S("append", 0)>>, 1)}
+
+LiveSpec == Spec /\ WF_vars(Next)
+
+\* This holds without marks if each saga has one step, and that is no "take".
+NothingIsCompensated == \A e \in log : e.task.op # "Compensated"
 =================================================================================

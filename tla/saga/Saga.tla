@@ -174,8 +174,37 @@ ReverseOrder == \A x \in effects : x.index = 1 \/ (x.index - 1) \in InEffect(x.i
 
 EachEffectOnce == \A x \in effects : x.nth = 1
 
-PivotIsFinal == \A b \in barrier : b.state = "undone" => b.index < Pivot(CallOf(b.id))
+PivotIsFinal ==
+    \A b \in barrier : b.state = "undone" => b.index < (IF Marks = "none" THEN CallOf(b.id).pivot ELSE Len(CallOf(b.id).steps))
 
 \* Sagas do not promise this. It holds only with Marks = "all".
 NoDirtyRead == \A x \in seen : x.index \in InEffect(x.id)
+
+\* Two steps on one key clash if both write. With Marks = "all", one writer is enough.
+Clash(one, other) ==
+    LET kinds == {one.kind, other.kind}
+    IN  Marks # "none" /\ one.key = other.key /\ (IF Marks = "all" THEN kinds # {"read"} ELSE "read" \notin kinds)
+
+\* Two sagas never hold marks that clash, and a saga that has ended holds none.
+MarksExclude ==
+    \A b \in {d \in barrier : d.state = "done"} :
+        /\ \A c \in barrier : (c.state = "done" /\ c.id # b.id) => ~Clash(b.step, c.step)
+        /\ Marks # "none" => \A e \in log : e.call.id = b.id => e.task.op \notin {"Completed", "Compensated"}
+
+\* Only a "take" is refused for a reason of its own. Any other step is refused only for the mark of another saga.
+RefusalsHaveACause ==
+    [][\A b \in barrier' \ barrier : b.state = "refused" =>
+           (b.step.kind = "take" \/ \E c \in barrier : c.state = "done" /\ c.id # b.id /\ Clash(b.step, c.step))]_vars
+
+\* A read sees exactly the appends of other sagas to its key that are in effect.
+StepAt(x) == CallOf(x.id).steps[x.index]
+SeenBy(x) ==
+    {[id |-> y.id, index |-> y.index] :
+         y \in {z \in effects : StepAt(x).kind = "read" /\ z.id # x.id /\ StepAt(z).kind = "append" /\ StepAt(z).key = StepAt(x).key}}
+ReadsSeeEffects == [][seen' = seen \cup UNION {SeenBy(x) : x \in effects' \ effects}]_vars
+
+\* Each saga ends, unless its client has skipped it for a later one.
+SagasEnd ==
+    <>[](\A c \in Call : \E e \in log :
+             e.call.id.client = c.id.client /\ e.call.id.number >= c.id.number /\ e.task.op \in {"Completed", "Compensated"})
 =================================================================================

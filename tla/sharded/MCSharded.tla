@@ -7,6 +7,7 @@ AllAtFirst == {[shard |-> s, group |-> 1] : s \in Shard}
 Write(client, number, shard) == [client |-> client, number |-> number, shard |-> shard]
 OneCall == {Write(1, 1, 0)}
 TwoCalls == {Write(1, 1, 0), Write(2, 1, 0)}
+ThreeCalls == {Write(1, 1, 0), Write(1, 2, 0), Write(2, 1, 0)}
 CallForEach == {Write(1, 1 + s, s) : s \in Shard}
 
 \* TLC names a step after the last definition above a quantifier over the state, so each action has a definition here.
@@ -24,6 +25,8 @@ MCNext == \/ MCPropose \/ Finish
 
 MCSpec == Init /\ [][MCNext]_vars
 LiveSpec == Init /\ [][MCNext]_vars /\ WF_vars(MCNext)
+
+AllChangesAreMade == <>(current.number = MaxNumber)
 
 \* A shard comes back to its first group with a write that another group has executed.
 WitComesBack == ~\E e \in executed : e.group = 2 /\ Serves(1, e.call.shard)

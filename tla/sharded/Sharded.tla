@@ -128,4 +128,13 @@ NoWriteIsLost == \A e \in executed, g \in Group : Serves(g, e.call.shard) => e.c
 AtMostOnce == \A a, b \in executed : a.call = b.call => a = b
 
 ChangesFinish == []<>(next = current)
+
+\* A client may give up a write and go on, so only its last write to a shard must take effect.
+WritesTakeEffect ==
+    <>(\A c \in Call : \E e \in executed : e.call.client = c.client /\ e.call.shard = c.shard /\ e.call.number >= c.number)
+
+\* A write that arrives late does not follow a later one of its client.
+WritesKeepTheirOrder ==
+    [][\A e \in executed' \ executed, d \in executed :
+           (d.call.client = e.call.client /\ d.call.shard = e.call.shard) => d.call.number < e.call.number]_vars
 ==============================================================================

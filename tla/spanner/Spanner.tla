@@ -220,4 +220,20 @@ ReadsAreCurrent ==
         (u # t /\ AppendsTo(read.key, u.txn) # {}) => (u.at <= read.at \/ u.at > t.at)
 
 AtMostOnce == \A t \in Committed, u \in Committed : t.txn.call = u.txn.call => t = u
+
+\* A transaction has one outcome, and each group ends it with that one.
+OneOutcome ==
+    /\ \A m, n \in Msgs("Outcome") : m.txn = n.txn => m = n
+    /\ \A g \in Group : \A e \in ended[g] : Outcome(e.txn, e.at) \in msgs
+
+\* A writer is told the timestamp of its own commit, and a reader only what the groups have served.
+AnswersAreTrue ==
+    \A a \in answers : \A r \in {q \in Request : q.call = a.call} :
+        /\ a.writes = (r.appends # {})
+        /\ IF a.writes THEN \E t \in Committed : t.txn.call = a.call /\ t.at = a.at
+           ELSE \A key \in r.reads : \E m \in Msgs("ValuesAt") : m.key = key /\ m.at = a.at
+
+\* The timestamps of a group increase (section 4.1.2).
+TimestampsIncrease ==
+    [][\A g \in Group : \A p \in prepared'[g] \ prepared[g] : \A q \in prepared[g] \cup ended[g] : q.at < p.at]_vars
 =============================================================================

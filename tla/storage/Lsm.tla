@@ -239,5 +239,13 @@ NoSyncedWriteIsLost == promised <= Len(history)
 ReadsAreNewest ==
     step = "idle" =>
         LET stored == (tree.logs[1].first..Len(history)) \cup UNION {table.writes : table \in Range(tree.tables)}
-        IN  Puts(Newest(stored)) = Puts(Newest(1..Len(history)))
+            IsLast(i, some) == \A j \in some : j > i => history[j].key # history[i].key
+            Values(some) == {i \in some : ~history[i].deletes /\ IsLast(i, some)}
+        IN  Values(stored) = Values(1..Len(history))
+
+\* The tree has at most one sealed log, which is not empty, and no sector outlives its file.
+NoSpaceLeaks ==
+    /\ Len(tree.logs) <= 2
+    /\ Len(tree.logs) = 2 => tree.logs[1].first < tree.logs[2].first
+    /\ \A s \in cache \cup disk : s[1] \in names \cup durableNames
 ==============================================================================

@@ -3,6 +3,19 @@
 (* sync (../README.md explains these).                                      *)
 EXTENDS Lsm
 
+LiveSpec == Spec /\ WF_vars(Next)
+
+\* In the end all writes are made and durable, and one log and at most one table are left.
+AllIsCompacted ==
+    <>[](/\ step = "idle" /\ promised = MaxWrites /\ crashes = MaxCrashes
+         /\ names = FilesOf(tree) /\ Len(tree.logs) = 1 /\ OpenLog.first > MaxWrites /\ Len(tree.tables) <= 1)
+
+\* Without a flush, only Sync makes writes durable.
+LogNext == Sync \/ \E key \in Keys, deletes \in BOOLEAN : Write(key, deletes)
+LogSpec == Init /\ [][LogNext]_vars /\ WF_vars(LogNext)
+
+AllIsSynced == <>(promised = MaxWrites)
+
 \* This witness must fail: a power failure loses a write that was not synced.
 WitNothingIsLost == step = "recover" => \A i \in 1..Len(history) : \E file \in names : i \in Sectors(file)
 
