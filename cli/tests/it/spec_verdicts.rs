@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use crate::{folder, program, stderr, stdout, synod};
 
 /// A folder with these modules, each a name and a body, and with a cfg for the last one.
-fn model(test: &str, modules: &[(&str, &str)], cfg: &str) -> PathBuf {
+pub(crate) fn model(test: &str, modules: &[(&str, &str)], cfg: &str) -> PathBuf {
     let here = folder(test);
     for (name, body) in modules {
         fs::write(here.join(format!("{name}.tla")), format!("---- MODULE {name} ----\n{body}\n====\n"))
@@ -40,6 +40,14 @@ Inv == y # 7";
         stdout(&output).ends_with("  holds        Inv, deadlock freedom\n  never fired  Break\n"),
         "{output:?}"
     );
+}
+
+#[test]
+fn a_cfg_may_repeat_the_keyword_constant() {
+    let body = "CONSTANTS A, B\nASSUME A # B";
+    let output =
+        synod(&model("spec-constants", &[("M", body)], "CONSTANT A = 1 CONSTANT B = 2"), "spec M.tla");
+    assert!(output.status.success(), "{output:?}");
 }
 
 #[test]

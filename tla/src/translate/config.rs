@@ -68,7 +68,8 @@ impl Config {
                     parser.expect("=").map_err(|fault| no_section(&at, &name).unwrap_or(fault))?;
                     let value =
                         if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
-                    let goes_on = parser.ahead(0).sort == Sort::Sign && !parser.is(",") && !parser.is(END);
+                    let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
+                    let goes_on = parser.ahead(0).sort == Sort::Sign && !ends;
                     let Some(value) = value.filter(|_| !goes_on) else {
                         return Err(at.mistake(format!(
                             "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
