@@ -32,7 +32,9 @@ fn specs_in(folder: &Path) -> Vec<String> {
     let files = fs::read_dir(folder).expect("a folder of specs can be read");
     let paths = files.map(|file| file.expect("a folder of specs can be read").path());
     let is_spec = |path: &Path| {
-        path.ends_with("expected.toml") || path.extension().is_some_and(|end| end == "tla" || end == "cfg")
+        ["expected.toml", ".harmless.toml", ".tla", ".cfg"]
+            .iter()
+            .any(|end| path.to_string_lossy().ends_with(end))
     };
     paths.filter(|path| is_spec(path)).map(|path| path.display().to_string()).collect()
 }

@@ -1,4 +1,6 @@
 //! Checks a model with the built-in engine, and hands it to TLC if that has no verdict.
+use std::time::Duration;
+
 use crate::{
     Engine, Model, Module, Options, Report, Shelf, TlaError,
     search::{Limits, Unfinished, search},
@@ -46,8 +48,8 @@ fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result
     let progress = options.progress.map(|(after, tell)| {
         (after, tell, module.cfg.file_name().unwrap_or_default().to_string_lossy().into())
     });
-    let limits =
-        Limits { memory: options.memory, work: if has_tlc { WORK_BEFORE_TLC } else { u64::MAX }, progress };
+    let work = if has_tlc { WORK_BEFORE_TLC } else { u64::MAX };
+    let limits = Limits { memory: options.memory, work, time: Duration::MAX, progress };
     with_a_deep_stack(&module.tla, || {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let mut report = search(&model, checks_deadlock, limits)?;

@@ -41,6 +41,13 @@ pub use outcome::{Moment, Outcome, Verdict, Violation};
 mod edit;
 pub use edit::Edit;
 
+mod mutation;
+#[doc(hidden)]
+pub use {
+    mutation::{Fate, Mutation},
+    translate::Mutant,
+};
+
 mod reach;
 pub use reach::Reach;
 

@@ -24,6 +24,9 @@ pub struct Report {
     pub printed: Vec<String>,
     /// All violated properties, if the engine decided each one.
     pub(crate) all_violated: Option<Vec<String>>,
+    /// The edges between different states that the built-in engine found, and its work for them.
+    pub(crate) steps: usize,
+    pub(crate) work: u64,
 }
 
 /// What is known after a check that ended with an error.
@@ -90,6 +93,8 @@ impl Report {
             notes: Vec::new(),
             printed: Vec::new(),
             all_violated: None,
+            steps: 0,
+            work: 0,
         }
     }
 

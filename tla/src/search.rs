@@ -39,6 +39,7 @@ const VARIABLE_WORK: usize = 2;
 pub(crate) struct Limits {
     pub(crate) memory: usize,
     pub(crate) work: u64,
+    pub(crate) time: Duration,
     /// When the first line of progress is due, who gets it, and the name of the model.
     pub(crate) progress: Option<(Duration, Tell, String)>,
 }
@@ -77,6 +78,7 @@ struct Search {
     store: Store,
     /// The edges from each state to other states. Only liveness needs them.
     edges: Vec<Vec<Edge>>,
+    steps: usize,
     /// The constraints that have excluded an initial state.
     excluding: Vec<Arc<str>>,
     /// The state whose successors are being generated, and the successor that is being checked. They end a counterexample.
@@ -96,7 +98,7 @@ pub(crate) fn search(
     let (compiler, machine) = (Compiler::new(variables), Machine::new(variables.len(), limits));
     let actions = model.actions.clone();
     let mut search =
-        Search { actions, compiler, machine, store, edges, excluding, current, successor, within };
+        Search { actions, compiler, machine, store, edges, steps: 0, excluding, current, successor, within };
     let mut at = &model.at;
     let violated = match search.assume(model, &mut at).transpose() {
         None => search.explore(model, checks_deadlock).transpose(),
@@ -110,6 +112,7 @@ pub(crate) fn search(
             stop => return Err(search.unfinished(stop, model, at)),
         },
     };
+    (report.steps, report.work) = (search.steps, search.machine.meter.work);
     report.printed = search.machine.printed;
     Ok(report)
 }
@@ -180,13 +183,14 @@ impl Search {
                 self.successor = Some((row.clone(), action));
                 match self.admit(&formulas, row, action)? {
                     Err(property) => return Ok(Some(property.to_string())),
-                    Ok(Some(to)) if keeps_edges && Some(to) != self.current => edges.push((to, action)),
+                    Ok(Some(to)) if Some(to) != self.current => edges.push((to, action)),
                     Ok(_) => {}
                 }
             }
+            edges.sort_by_key(|(to, _)| *to);
+            edges.dedup_by_key(|(to, _)| *to);
+            self.steps += edges.len();
             if keeps_edges && self.current.is_some() {
-                edges.sort_by_key(|(to, _)| *to);
-                edges.dedup_by_key(|(to, _)| *to);
                 self.take_memory(size_of::<Edge>() * (4 + edges.capacity()))?;
                 self.edges.push(edges);
             }

@@ -33,6 +33,11 @@ mod operators;
 mod enabled;
 mod behaviour;
 pub(crate) use behaviour::is_temporal;
+mod mutants;
+pub use mutants::Mutant;
+pub(crate) use mutants::Parsed;
+
+type Modules = BTreeMap<String, Arc<Module>>;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose<'a> {
@@ -63,6 +68,8 @@ pub(crate) struct Translated {
     /// What is amiss with the cfg, whichever engine checks it.
     pub(crate) warnings: Vec<String>,
     pub(crate) actions: Vec<Action>,
+    /// The names of the definitions that the actions of the specification use.
+    pub(crate) used: Vec<String>,
     /// The places of the definitions that the cfg names.
     pub(crate) places: BTreeMap<Arc<str>, Place>,
     /// The place of the SPECIFICATION or INIT.
@@ -98,6 +105,7 @@ impl Translated {
             notes: Vec::new(),
             warnings: Vec::new(),
             actions: Vec::new(),
+            used: Vec::new(),
             places: BTreeMap::new(),
             at: at.clone(),
         }
@@ -142,7 +150,7 @@ fn read(path: &Path) -> Result<(Arc<str>, String), Fault> {
 fn read_module(
     path: &Path,
     (file, text): (Arc<str>, String),
-    modules: &mut BTreeMap<String, Module>,
+    modules: &mut Modules,
     within: &mut Vec<String>,
 ) -> Result<String, Fault> {
     let module = Parser::new(&file, &tokens::of_module(&file, &text)?).module()?;
@@ -175,6 +183,6 @@ fn read_module(
         }
     }
     within.pop();
-    modules.insert(name.clone(), module);
+    modules.insert(name.clone(), module.into());
     Ok(name)
 }

@@ -29,6 +29,8 @@ mod formal;
 mod spec;
 #[cfg(feature = "spec")]
 mod spec_verdicts;
+#[cfg(feature = "spec")]
+mod spec_mutate;
 mod large_dynamo;
 mod lecture;
 mod lecture_films;

@@ -1,5 +1,5 @@
 //! `synod spec`: the TLA+ specs, checked.
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
 #[cfg(not(feature = "spec"))]
@@ -15,6 +15,8 @@ mod check;
 mod film;
 #[cfg(feature = "spec")]
 mod module;
+#[cfg(feature = "spec")]
+mod mutate;
 #[cfg(feature = "spec")]
 mod value;
 #[cfg(feature = "spec")]
@@ -34,6 +36,8 @@ Examples:
   synod spec raft --cfg wit_two_leaders --html two-leaders.html
                                               show two leaders at once, as an HTML timeline
   synod spec raft --specs my-tla              check Raft's models in an edited copy of tla/
+  synod spec Queue.tla --mutate               list the small wrong edits that break no property
+  synod spec pbft --mutate --timeout 5s       the same for the spec of PBFT, with its quick models
 
 Models named wit_… (a witness that a state is reachable) or bug_… (a spec with a planted bug) must have a counterexample.
 tla/*/expected.toml lists the expected results.";
@@ -81,6 +85,15 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
 
+    /// Make small wrong edits of the actions, one at a time, and list those that break no property. Exit code 1: there
+    /// is such an edit, and no My.harmless.toml excuses it (docs/specs.md)
+    #[arg(long, conflicts_with_all = ["engine", "story", "html", "svg"])]
+    pub mutate: bool,
+
+    /// Time limit for each mutant, with all its models
+    #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::patience)]
+    pub timeout: Duration,
+
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
@@ -93,9 +106,11 @@ pub(crate) fn spec(args: &SpecArgs) -> Exit {
 
 #[cfg(feature = "spec")]
 fn checked(args: &SpecArgs) -> Exit {
-    match args.algorithm.as_deref().map(std::path::Path::new) {
-        Some(file) if file.extension().is_some_and(|end| end == "tla") => module::check(args, file),
-        _ => check::check(args),
+    let file = args.algorithm.as_deref().map(std::path::Path::new);
+    match file.filter(|file| file.extension().is_some_and(|end| end == "tla")) {
+        Some(file) if args.mutate && args.specs.is_none() => mutate::of_module(args, file),
+        Some(file) => module::check(args, file),
+        None => check::check(args),
     }
 }
 

@@ -1,4 +1,5 @@
-//! Counts the work of a search in a way that is the same in each run, and reports progress. The clock decides only when a line is due.
+//! Counts the work of a search in a way that is the same in each run, and reports progress. The clock decides only when a line is due,
+//! and when the time for a mutant is over.
 use std::time::{Duration, Instant};
 
 use super::{
@@ -13,7 +14,7 @@ const LONGEST_SILENCE: Duration = Duration::from_secs(60);
 pub(super) struct Meter {
     limits: Limits,
     /// One unit is about the time that it takes to bind a name.
-    work: u64,
+    pub(super) work: u64,
     next_look: u64,
     began: Instant,
     next_line: Duration,
@@ -43,6 +44,9 @@ impl Meter {
             let rest =
                 self.open.map_or("checking liveness".into(), |open| format!("{open} still to explore"));
             tell(&format!("{cfg}: {} distinct states after {} s, {rest}", self.states, time.as_secs()));
+        }
+        if time > self.limits.time {
+            return Err(Stop::Limit("time").into());
         }
         if self.work > self.limits.work { Err(Stop::Limit("work").into()) } else { Ok(()) }
     }

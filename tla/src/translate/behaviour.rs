@@ -1,5 +1,5 @@
 //! Puts a model together from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check.
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use tla_checker::{
     ast::{Expr, FairnessConstraint, LivenessProperty, SafetyProperty, Spec},
@@ -7,7 +7,7 @@ use tla_checker::{
 };
 
 use super::{
-    Fault, Purpose, Translated,
+    Fault, Modules, Purpose, Translated,
     build::and,
     config::{Config, Replacement, name_of},
     did_you_mean,
@@ -17,7 +17,7 @@ use super::{
 };
 
 pub(super) fn translate(
-    modules: &BTreeMap<String, Module>,
+    modules: &Modules,
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
@@ -46,6 +46,7 @@ pub(super) fn translate(
         }
         _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
+    model.used = lowering.used.iter().map(|name| (*name).to_owned()).collect();
     for node in &config.invariants {
         let (name, invariant) = (name_of(node), lowering.up_to(Level::State, node, cx));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.entries[it].leveled.level);

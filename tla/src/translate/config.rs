@@ -53,7 +53,7 @@ impl Config {
                 }
                 let (at, name) = (parser.place(), parser.name()?);
                 if section != "CONSTANT" {
-                    names.push(Node { at, form: Form::Call(vec![name], Vec::new()) });
+                    names.push(Node::new(at, Form::Call(vec![name], Vec::new())));
                 } else if config.constants.iter().any(|(_, other, _)| *other == name) {
                     return Err(at.mistake(format!("{name} has a value already")));
                 } else if parser.take("<-") {

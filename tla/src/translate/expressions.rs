@@ -81,7 +81,8 @@ impl Parser<'_> {
         if self.depth > DEEPEST {
             return Err(self.place().refuse(format!("an expression that nests more than {DEEPEST} deep")));
         }
-        let mut node = self.prefixed(left)?;
+        let (start, mut node) = (self.next, self.prefixed(left)?);
+        node.span = start..self.next;
         while let Some(right) = self.operator(BUILTIN_INFIX).or_else(|| self.operator(DEFINABLE_INFIX)) {
             match left {
                 Some(left) if left.low > right.high || left.sign == right.sign && left.is_associative => {
@@ -101,7 +102,7 @@ impl Parser<'_> {
                 true => Form::Builtin(right.sign, operands),
                 false => Form::Call(vec![right.sign.into()], operands),
             };
-            node = Node { at, form };
+            node = Node { at, form, span: start..self.next };
         }
         self.depth -= 1;
         Ok(node)
@@ -128,7 +129,7 @@ impl Parser<'_> {
             let primary = self.primary()?;
             return self.suffixed(primary);
         };
-        Ok(Node { at, form })
+        Ok(Node::new(at, form))
     }
 
     fn bulleted(&mut self, bullet: &'static str) -> Result<Form, Fault> {
@@ -191,7 +192,7 @@ impl Parser<'_> {
             } else {
                 return Ok(node);
             };
-            node = Node { at, form };
+            node = Node::new(at, form);
         }
     }
 
@@ -199,12 +200,12 @@ impl Parser<'_> {
     fn selector(&mut self) -> Result<Node, Fault> {
         let at = self.place();
         if self.take(".") {
-            return Ok(Node { at, form: Form::Text(self.name()?) });
+            return Ok(Node::new(at, Form::Text(self.name()?)));
         }
         self.expect("[")?;
         let mut keys = self.list(Self::expression)?;
         self.expect("]")?;
-        Ok(if keys.len() == 1 { keys.remove(0) } else { Node { at, form: Form::Builtin("<<", keys) } })
+        Ok(if keys.len() == 1 { keys.remove(0) } else { Node::new(at, Form::Builtin("<<", keys)) })
     }
 
     fn primary(&mut self) -> Result<Node, Fault> {
@@ -215,7 +216,7 @@ impl Parser<'_> {
                 arguments = self.list(Self::expression)?;
                 self.expect(")")?;
             }
-            return Ok(Node { at, form: Form::Call(path, arguments) });
+            return Ok(Node::new(at, Form::Call(path, arguments)));
         }
         self.next += 1;
         let form = match (token.sort, &*token.text) {
@@ -253,7 +254,7 @@ impl Parser<'_> {
                 return Err(self.unexpected(""));
             }
         };
-        Ok(Node { at, form })
+        Ok(Node::new(at, form))
     }
 
     fn path(&mut self) -> Result<Vec<String>, Fault> {
@@ -269,7 +270,7 @@ impl Parser<'_> {
         if self.is("<<") || self.is("(") {
             return self.primary();
         }
-        Ok(Node { at: self.place(), form: Form::Call(self.path()?, Vec::new()) })
+        Ok(Node::new(self.place(), Form::Call(self.path()?, Vec::new())))
     }
 
     fn braces(&mut self) -> Result<Form, Fault> {

@@ -120,7 +120,7 @@ impl<'a> Names<'a> {
         match &self.entries[entry].meaning {
             Meaning::Variable(other) => *other == name,
             Meaning::Substituted(it) => self.instances[it.instance].keeps_variables && it.name == name,
-            Meaning::Argument(Node { at, form: Form::Call(path, _) }, scope) => {
+            Meaning::Argument(Node { at, form: Form::Call(path, _), .. }, scope) => {
                 self.resolve(at, *scope, path).is_ok_and(|entry| self.is_variable(entry, name))
             }
             _ => false,

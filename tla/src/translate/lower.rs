@@ -92,6 +92,9 @@ pub(super) struct Lowering<'a> {
     pub(super) at: &'a Place,
     pub(super) level: Level,
     pub(super) actions: Vec<Action>,
+    /// The names of the definitions that actions have used so far, and whether an action is being translated.
+    pub(super) used: BTreeSet<&'a str>,
+    is_in_action: bool,
     /// The number of entries that the modules have. Later ones are arguments, bound names and `LET` definitions.
     pub(super) declared: usize,
     root: Scope,
@@ -111,7 +114,7 @@ impl<'a> Lowering<'a> {
         at: &'a Place,
     ) -> Self {
         let (kinds, level) = (Kinds::new(), Level::Constant);
-        let (actions, variables, recursions, size, depth) = Default::default();
+        let (actions, used, variables, recursions, size, depth) = Default::default();
         Lowering {
             declared: names.entries.len(),
             names,
@@ -120,6 +123,8 @@ impl<'a> Lowering<'a> {
             at,
             level,
             actions,
+            used,
+            is_in_action: false,
             root,
             replacements,
             variables,
@@ -135,6 +140,8 @@ impl<'a> Lowering<'a> {
             return Err(node.at.refuse("definitions that grow this large when they are expanded"));
         }
         let outer = (mem::replace(&mut self.level, Level::Constant), mem::replace(&mut self.at, &node.at));
+        let was_in_action = self.is_in_action;
+        self.is_in_action |= cx.role == Role::Next;
         let (expr, kind) = match &node.form {
             Form::Number(number) => (int(*number), Kind::NUMBER),
             Form::Text(text) => (Expr::Lit(Value::Str(intern(text))), Kind::TEXT),
@@ -153,6 +160,7 @@ impl<'a> Lowering<'a> {
             Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
         };
         let level = self.level;
+        self.is_in_action = was_in_action;
         (self.level, self.at, self.depth) = (level.max(outer.0), outer.1, self.depth - 1);
         Ok(Term { expr, kind, level })
     }
@@ -173,6 +181,9 @@ impl<'a> Lowering<'a> {
                     self.call(self.names.find(self.at, self.root, name)?, arguments, cx)
                 }
             };
+        }
+        if let Meaning::Defined { definition, .. } = self.names.entries[entry].meaning {
+            self.used.extend(self.is_in_action.then_some(&*definition.name));
         }
         let cx = self.entering(entry, cx);
         match self.names.entries[entry].meaning.clone() {

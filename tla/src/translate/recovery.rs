@@ -88,7 +88,7 @@ impl Parser<'_> {
         self.next += usize::from(is_proof);
         match self.head() {
             Ok((name, parameters, _)) => {
-                let body = Node { at: fault.at.clone(), form: Form::Unreadable(fault) };
+                let body = Node::new(fault.at.clone(), Form::Unreadable(fault));
                 let what =
                     What::Definition(Definition { name, parameters, body, is_recursive_function: false });
                 units.push(Unit { at, is_local, what });

@@ -2,10 +2,10 @@
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
 //! rejects these also where the model does not use the definition.
-use std::{collections::BTreeMap, iter};
+use std::iter;
 
 use super::{
-    Fault, Place,
+    Fault, Modules, Place,
     instances::{Family, Instance},
     levels::Leveled,
     lower::{Level, Term},
@@ -84,7 +84,7 @@ pub(super) struct Entry<'a> {
 pub(super) type Exports<'a> = Vec<(&'a str, usize)>;
 
 pub(super) struct Names<'a> {
-    pub(super) modules: &'a BTreeMap<String, Module>,
+    pub(super) modules: &'a Modules,
     pub(super) instances: Vec<Instance>,
     links: Vec<(&'a str, usize, Scope)>,
     pub(super) entries: Vec<Entry<'a>>,
@@ -95,7 +95,7 @@ pub(super) struct Names<'a> {
 
 impl<'a> Names<'a> {
     /// Returns the names of all modules, and the scope at the end of the root module.
-    pub(super) fn of(modules: &'a BTreeMap<String, Module>, root: &str) -> Result<(Self, Scope), Fault> {
+    pub(super) fn of(modules: &'a Modules, root: &str) -> Result<(Self, Scope), Fault> {
         let (instances, links, entries, variables, constants, assumptions) = Default::default();
         let mut names = Names { modules, instances, links, entries, variables, constants, assumptions };
         let (scope, _) = names.module(&modules[root], &mut Family::default())?;

@@ -1,5 +1,5 @@
 //! The syntax tree of a module, and the parser of its declarations and definitions.
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use super::{
     Fault, Place,
@@ -10,6 +10,7 @@ pub(super) struct Module {
     pub(super) name: String,
     pub(super) at: Place,
     pub(super) units: Vec<Unit>,
+    pub(super) tokens: Vec<Token>,
 }
 
 pub(super) struct Unit {
@@ -45,9 +46,15 @@ pub(super) struct Definition {
 pub(super) struct Node {
     pub(super) at: Place,
     pub(super) form: Form,
+    /// Its tokens in the module, if it is a whole expression or the operand of an infix or prefix operator.
+    pub(super) span: Range<usize>,
 }
 
 impl Node {
+    pub(super) fn new(at: Place, form: Form) -> Node {
+        Node { at, form, span: 0..0 }
+    }
+
     /// The sign and the operands of a construct of the language, within any parentheses.
     pub(super) fn as_builtin(&self) -> Option<(&'static str, &[Node])> {
         match &self.form {
@@ -122,7 +129,7 @@ impl<'a> Parser<'a> {
                 self.unit_or_skip(&mut units)?;
             }
         }
-        Ok(Module { name, at, units })
+        Ok(Module { name, at, units, tokens: self.tokens.to_vec() })
     }
 
     /// Reads one declaration or definition. A declaration of several names adds a unit for each.
@@ -156,7 +163,7 @@ impl<'a> Parser<'a> {
         if !self.is_ahead(1, "==") {
             return Ok(vec![state(self.expression()?)]);
         }
-        let named = Node { at: self.place(), form: Form::Call(vec![self.ahead(0).text.clone()], Vec::new()) };
+        let named = Node::new(self.place(), Form::Call(vec![self.ahead(0).text.clone()], Vec::new()));
         Ok(vec![self.definition()?, state(named)])
     }
 
@@ -193,7 +200,7 @@ impl<'a> Parser<'a> {
         let is_named = |token: &Token| token.sort == Sort::Name && token.text == name;
         let is_recursive_function = binders.is_some() && self.tokens[from..self.next].iter().any(is_named);
         if let Some(binders) = binders {
-            body = Node { at, form: Form::Binding("function", binders, Box::new(body)) };
+            body = Node::new(at, Form::Binding("function", binders, Box::new(body)));
         }
         Ok(What::Definition(Definition { name, parameters, body, is_recursive_function }))
     }

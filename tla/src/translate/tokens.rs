@@ -21,6 +21,8 @@ pub(super) struct Token {
     pub(super) line: usize,
     /// Columns count from 1. They decide where an item of a list of `/\` or `\/` ends.
     pub(super) column: usize,
+    /// Its bytes in the text of a module.
+    pub(super) bytes: Range<usize>,
 }
 
 /// The last token of every module and cfg.
@@ -69,7 +71,7 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault
     let is_head =
         |at: &usize| text[*at..].trim_start_matches('-').trim_start_matches(' ').starts_with("MODULE");
     let start = text.match_indices("----").map(|(at, _)| at).find(is_head);
-    let start = start.ok_or_else(|| {
+    let mut start = start.ok_or_else(|| {
         Place { file: file.clone(), line: 1 }.mistake("there is no line `---- MODULE Name ----`")
     })?;
     let mut lexer = Lexer { file, rest: text, line: 1, column: 1 };
@@ -77,10 +79,13 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault
     let mut tokens = Vec::new();
     while let Some(token) = lexer.token()? {
         let is_last = token.sort == Sort::Sign && token.text == END;
-        tokens.push(token);
+        let bytes = start..text.len() - lexer.rest.len();
+        tokens.push(Token { bytes, ..token });
         if is_last {
             return Ok(tokens);
         }
+        lexer.skip_blanks()?;
+        start = text.len() - lexer.rest.len();
     }
     Err(lexer.mistake("the module lacks its last line, `====`"))
 }
@@ -91,7 +96,7 @@ pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault> {
     while let Some(token) = lexer.token()? {
         tokens.push(token);
     }
-    tokens.push(Token { sort: Sort::Sign, text: END.into(), line: lexer.line, column: 1 });
+    tokens.push(Token { sort: Sort::Sign, text: END.into(), line: lexer.line, column: 1, bytes: 0..0 });
     Ok(tokens)
 }
 
@@ -185,13 +190,19 @@ impl Lexer<'_> {
         };
         let spelling = SPELLINGS.iter().find(|(other, _)| sort == Sort::Sign && *other == text);
         let text = spelling.map_or(text, |(_, usual)| usual).to_owned();
-        let token = Token { sort, text, line: self.line, column: self.column };
+        let token = Token { sort, text, line: self.line, column: self.column, bytes: 0..0 };
         self.skip(length);
         Ok(Some(token))
     }
 
     fn string(&mut self) -> Result<Token, Fault> {
-        let mut token = Token { sort: Sort::Text, text: String::new(), line: self.line, column: self.column };
+        let mut token = Token {
+            sort: Sort::Text,
+            text: String::new(),
+            line: self.line,
+            column: self.column,
+            bytes: 0..0,
+        };
         let mut letters = self.rest.char_indices().skip(1).take_while(|(_, letter)| *letter != '\n');
         while let Some((place, letter)) = letters.next() {
             let letter = match letter {

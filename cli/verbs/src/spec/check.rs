@@ -13,7 +13,7 @@ use synod_tla::{
     Engine, Model, Options, Outcome, Partial, Report, Shelf, TlaError, Verdict, Violation, When,
 };
 
-use super::{SpecArgs, actions, film::Filmed, value::Value, verdicts};
+use super::{SpecArgs, actions, film::Filmed, mutate, value::Value, verdicts};
 use synod_lab_core::sweep::hunt::hunt;
 
 use crate::{
@@ -41,6 +41,9 @@ pub(super) fn check(args: &SpecArgs) -> Exit {
             return Exit::Usage;
         }
     };
+    if args.mutate {
+        return mutate::of_shelf(args, &shelf, &models);
+    }
     let mut filmed = match Filmed::new(args) {
         Ok(filmed) => filmed,
         Err(failure) => return refuse(&failure),

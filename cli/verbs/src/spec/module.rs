@@ -41,7 +41,7 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Exit {
     filmed.write_own(&name, &report).map_or_else(|failure| refuse(&failure), |()| verdict)
 }
 
-fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {
+pub(super) fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {
     if args.json {
         let (exit, is_refused) = (exit(error) as u8, matches!(error, TlaError::Refused { .. }));
         let verdicts = verdicts::json(&known.verdicts);

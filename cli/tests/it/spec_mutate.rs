@@ -1,0 +1,59 @@
+//! `synod spec My.tla --mutate` counts a mutant as caught only if a property breaks.
+use std::fs;
+
+use serde_json::{Value as Json, json};
+
+use crate::{spec_verdicts::model, stderr, stdout, synod};
+
+const LOCK: &str = r"EXTENDS Naturals
+VARIABLES held, n
+Init == held = {} /\ n = 0
+Count == n < 2 /\ n' = n + 1
+Take(p) == /\ \A q \in 1..2 : q \notin held
+           /\ held' = held \cup {p}
+           /\ Count
+Drop(p) == p \in held /\ <<TRUE, TRUE>>[p] /\ held' = held \ {p} /\ UNCHANGED n
+Next == \E p \in (1..3) \ {3} : Take(p) \/ Drop(p)
+Mutex == held # {1, 2}";
+
+#[test]
+fn each_mutant_is_reported_as_what_it_is() {
+    let here = model("mutate", &[("M", LOCK)], "INIT Init NEXT Next INVARIANT Mutex CHECK_DEADLOCK FALSE");
+    let list = r"harmless = [{ why = 'it is true', mutants = ['Drop: <<TRUE, TRUE>>[p] --> TRUE', 'Gone', 'Take: \A q \in 1..2 : q \notin held --> TRUE'] }]";
+    fs::write(here.join("M.harmless.toml"), list).expect("it is written");
+    let output = synod(&here, "spec M.tla --mutate --timeout 2s --json");
+    let report: Json = serde_json::from_slice(&output.stdout).expect("a document");
+    let line = |it: &Json| ["result", "name"].map(|key| it[key].as_str().expect("a text")).join(" ");
+    let lines: Vec<_> = report["mutants"].as_array().expect("a list").iter().map(line).collect();
+    let expected = r"limit Count: n < 2 --> TRUE
+survived Count: n < 2 --> n > 2
+survived Count: n' = n + 1 --> UNCHANGED n
+caught Take: \A q \in 1..2 : q \notin held --> TRUE
+caught Take: \A q \in 1..2 : q \notin held --> \E q \in 1..2 : q \notin held
+survived Take: q \notin held --> q \in held
+survived Take: held' = held \cup {p} --> UNCHANGED held
+survived Drop: p \in held --> TRUE
+survived Drop: p \in held --> p \notin held
+harmless Drop: <<TRUE, TRUE>>[p] --> TRUE
+survived Drop: held' = held \ {p} --> UNCHANGED held
+error Next: (1..3) \ {3} --> (1..3)";
+    assert_eq!(lines.join("\n"), expected);
+    assert_eq!(report["stale"][0], json!({ "file": "M.harmless.toml", "name": "Gone" }));
+    assert_eq!((report["stale"].as_array().map(Vec::len), output.status.code()), (Some(2), Some(1)));
+    let text = stdout(&synod(&here, "spec M.tla --mutate --timeout 2s"));
+    assert!(
+        text.contains("M.tla:5  survived: a model has fewer states or steps\n  Count: n < 2 --> n > 2\n"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_spec_that_does_not_hold_or_has_no_property_is_refused() {
+    for (cfg, said) in
+        [("", "names no INVARIANT"), ("INVARIANT Init", "Init is violated without any mutation")]
+    {
+        let here = model("mutate-refused", &[("M", LOCK)], &format!("INIT Init NEXT Next {cfg}"));
+        let output = synod(&here, "spec M.tla --mutate");
+        assert!(output.status.code() == Some(2) && stderr(&output).contains(said), "{output:?}");
+    }
+}

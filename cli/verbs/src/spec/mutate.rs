@@ -1,0 +1,110 @@
+//! `synod spec --mutate`: checks the mutants, as many at a time as there are cores, and reports them in the order of the text.
+use std::{
+    collections::BTreeMap,
+    ops::ControlFlow,
+    path::Path,
+    sync::atomic::AtomicBool,
+    thread,
+    time::{Duration, Instant},
+};
+
+use anstream::{eprintln, println};
+use serde_json::json;
+use synod_lab_core::sweep::hunt::hunt;
+use synod_tla::{Fate, Model, Module, Mutation, Partial, Shelf, TlaError};
+
+use super::{SpecArgs, check::options, module::without_verdict};
+use crate::exit::Exit;
+
+const COLUMNS: [&str; 6] = ["tried", "caught", "harmless", "survived", "error", "limit"];
+const BETWEEN_PROGRESS: Duration = Duration::from_secs(10);
+
+pub(super) fn of_module(args: &SpecArgs, file: &Path) -> Exit {
+    let cfgs = args.cfg.iter().map(|cfg| Some(&**cfg)).chain(args.cfg.is_empty().then_some(None));
+    let models: Result<_, _> = cfgs.map(|cfg| Module::find(file, cfg)).collect();
+    let exit = models.and_then(|models| run(args, &[models], true));
+    exit.unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
+}
+
+pub(super) fn of_shelf(args: &SpecArgs, shelf: &Shelf, models: &[&Model]) -> Exit {
+    let holding: Vec<_> = models.iter().filter(|model| model.breaks.is_none()).collect();
+    let folders = holding.chunk_by(|one, other| one.algorithm() == other.algorithm());
+    let folders: Vec<_> = folders.map(|models| models.iter().map(|it| shelf.module(it)).collect()).collect();
+    run(args, &folders, false).unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
+}
+
+fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit, TlaError> {
+    let (mut table, mut documents, mut stale) = (BTreeMap::<_, BTreeMap<_, usize>>::new(), vec![], vec![]);
+    let (jobs, mut told) = (thread::available_parallelism().map_or(1, usize::from), Instant::now());
+    for models in folders {
+        let mutation = Mutation::of(models, deadlocks, &options(args))?;
+        let (mutants, mut unused) = (&mutation.mutants, mutation.harmless.clone());
+        let check = |place: u64| mutation.check(&mutants[place as usize], args.timeout);
+        hunt(0..mutants.len() as u64, jobs, &AtomicBool::new(false), &check, &mut |place, fate| {
+            let it = &mutants[place as usize];
+            if told.elapsed() > BETWEEN_PROGRESS {
+                eprintln!("progress: {} of {} mutants, at {}:{}", place + 1, mutants.len(), it.file, it.line);
+                told = Instant::now();
+            }
+            let is_caught = matches!(fate, Some(Fate::Caught(_)));
+            let why = if is_caught { None } else { unused.remove(&(it.file.clone(), it.name.clone())) };
+            let (result, detail) = match (fate, why) {
+                (Some(Fate::Caught(detail)), _) => ("caught", detail),
+                (Some(_), Some(why)) => ("harmless", why),
+                (Some(Fate::Survived(detail)), _) => ("survived", detail),
+                (Some(Fate::Error(detail)), _) => ("error", detail),
+                (Some(Fate::Limit(detail)), _) => ("limit", detail),
+                _ => return ControlFlow::Continue(()),
+            };
+            let row = table.entry(it.file.to_string()).or_default();
+            ["tried", result].into_iter().for_each(|column| *row.entry(column).or_default() += 1);
+            if !args.json && !is_caught && result != "harmless" {
+                println!("{}:{}  {result}: {detail}\n  {}", it.file, it.line, it.name);
+            }
+            documents.push(json!({
+                "file": &*it.file, "line": it.line, "definition": it.definition, "before": it.before, "after": it.after,
+                "name": it.name, "result": result, "detail": detail,
+            }));
+            ControlFlow::Continue(())
+        });
+        stale.extend(
+            unused.into_keys().map(|(file, name)| (Path::new(&*file).with_extension("harmless.toml"), name)),
+        );
+    }
+    if table.is_empty() {
+        let why = "there is no mutant to try: it takes a model that must hold, and an action with a guard or an assignment";
+        return Err(TlaError::BadModule {
+            path: args.algorithm.as_deref().unwrap_or("tla").into(),
+            why: why.into(),
+        });
+    }
+    let has = |column| table.values().any(|row| row.contains_key(column));
+    let open = if has("error") || has("limit") { Exit::Inconclusive } else { Exit::Holds };
+    let exit = if has("survived") || !stale.is_empty() { Exit::Violated } else { open };
+    let rows =
+        table.iter().map(|(file, row)| (file, COLUMNS.map(|it| (it, row.get(it).copied().unwrap_or(0)))));
+    if args.json {
+        let specs: BTreeMap<_, _> = rows.map(|(file, row)| (file, BTreeMap::from(row))).collect();
+        let stale: Vec<_> = stale
+            .iter()
+            .map(|(file, name)| json!({ "file": file.to_string_lossy(), "name": name }))
+            .collect();
+        println!("{:#}", json!({ "exit": exit as u8, "specs": specs, "mutants": documents, "stale": stale }));
+        return Ok(exit);
+    }
+    for (file, name) in &stale {
+        println!(
+            "{}  stale: this mutant is caught, or does not exist; remove the entry\n  {name}",
+            file.display()
+        );
+    }
+    let width = table.keys().map(String::len).max().unwrap_or_default();
+    println!("{:width$}{}", "spec", COLUMNS.map(|it| format!("{it:>10}")).concat());
+    rows.for_each(|(file, row)| println!("{file:width$}{}", row.map(|(_, it)| format!("{it:>10}")).concat()));
+    if has("survived") {
+        eprintln!(
+            "note: for each survivor, add a property or a model, or give a reason in the spec's .harmless.toml (docs/specs.md)"
+        );
+    }
+    Ok(exit)
+}

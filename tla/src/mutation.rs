@@ -1,0 +1,174 @@
+//! Checks the mutants of a spec with its models. Only a violated property catches a mutant.
+use std::{
+    collections::BTreeMap,
+    path::Path,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use serde::Deserialize;
+
+use crate::{
+    Module, Mutant, Options, Report, Shelf, TlaError, Verdict, cfg,
+    module::folder_of,
+    search::{Limits, Unfinished, search},
+    translate::{Fault, Parsed, Translated, with_a_deep_stack},
+};
+
+/// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any gets the rest of the time.
+const FIRST_ROUND: u64 = 4;
+
+/// What became of a mutant. Each variant has a sentence with the details.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Fate {
+    Caught(String),
+    Survived(String),
+    /// No property broke, and a model could not be evaluated.
+    Error(String),
+    /// No property broke before a model reached the limit of time or memory.
+    Limit(String),
+}
+
+/// The mutants of the specs of one folder, and the models that check them.
+#[non_exhaustive]
+pub struct Mutation {
+    pub mutants: Vec<Mutant>,
+    /// The reasons in the files `….harmless.toml`, by the file of the module and the name of the mutant.
+    pub harmless: BTreeMap<(Arc<str>, String), String>,
+    parsed: Parsed,
+    /// The cheapest comes first.
+    models: Vec<Original>,
+    memory: usize,
+}
+
+struct Original {
+    module: Module,
+    checks_deadlock: bool,
+    translated: Translated,
+    report: Report,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct HarmlessFile {
+    #[serde(default)]
+    harmless: Vec<Harmless>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Harmless {
+    why: String,
+    mutants: Vec<String>,
+}
+
+impl Mutation {
+    /// Checks the models as they are, and finds the mutants. `deadlocks` is the default for `CHECK_DEADLOCK`.
+    ///
+    /// # Errors
+    /// A model has no property, or does not hold, or the built-in engine has no verdict on it. Or a list of harmless mutants is wrong.
+    pub fn of(modules: &[Module], deadlocks: bool, options: &Options) -> Result<Mutation, TlaError> {
+        let (mut parsed, mut models, memory) = (Parsed::default(), Vec::new(), options.memory);
+        for module in modules {
+            let (text, name) = (module.cfg_text()?, module.cfg.display().to_string());
+            let refuse = |why: String| TlaError::BadModule { path: module.cfg.clone(), why };
+            if cfg::checked(&text).next().is_none() {
+                return Err(refuse("it names no INVARIANT or PROPERTY that could catch a mutant".into()));
+            }
+            let checks_deadlock = cfg::checks_deadlock(&text).unwrap_or(deadlocks);
+            let progress = options.progress.map(|(after, tell)| (after, tell, name));
+            let limits = Limits { memory, work: u64::MAX, time: Duration::MAX, progress };
+            let checked = with_a_deep_stack(&module.tla, || {
+                let translated = parsed.read(module).and_then(|()| parsed.translate(module))?;
+                search(&translated, checks_deadlock, limits).map(|report| (translated, report))
+            });
+            let (translated, report) = checked.map_err(|why| match why {
+                Unfinished::Fault(it) if it.is_mistake => it.error(None),
+                Unfinished::Fault(it) => {
+                    refuse(format!("only the built-in engine checks mutants. {}", it.refusal()))
+                }
+                Unfinished::Limit(limit, ..) => {
+                    refuse(format!("it reaches the limit of {limit}; mutants need a smaller model"))
+                }
+            })?;
+            if let Verdict::Violated(property) = &report.outcome.verdict {
+                return Err(refuse(format!("{property} is violated without any mutation; fix that first")));
+            }
+            models.push(Original { module: module.clone(), checks_deadlock, translated, report });
+        }
+        models.sort_by_key(|model| model.report.work);
+        let (mut mutants, mut harmless) = (Vec::new(), BTreeMap::new());
+        for (file, found) in parsed.mutants().map_err(|fault| fault.error(None))? {
+            let path = Path::new(&*file).with_extension("harmless.toml");
+            let list =
+                Shelf::at(folder_of(&path)).table(&path.file_name().unwrap_or_default().to_string_lossy());
+            let bad = |why| TlaError::BadModule { path: path.clone(), why };
+            let list: HarmlessFile = list.map_err(|error| match error {
+                TlaError::BadExpectations { why, .. } => bad(why),
+                other => other,
+            })?;
+            for Harmless { why, mutants } in list.harmless {
+                if why.trim().is_empty() {
+                    return Err(bad("a `why` is empty; say why those mutants are harmless".into()));
+                }
+                harmless.extend(mutants.into_iter().map(|name| ((file.clone(), name), why.clone())));
+            }
+            for mutant in found {
+                if models.iter().any(|model| model.translated.used.contains(&mutant.definition)) {
+                    mutants.push(mutant);
+                } else {
+                    // Other models may use it, so its entry is not stale.
+                    harmless.remove(&(mutant.file, mutant.name));
+                }
+            }
+        }
+        Ok(Mutation { mutants, harmless, parsed, models, memory })
+    }
+
+    /// Checks a mutant until a property breaks. `None`: it is in no action of any model.
+    pub fn check(&self, mutant: &Mutant, time: Duration) -> Option<Fate> {
+        let fate = with_a_deep_stack(Path::new(&*mutant.file), || self.fate(mutant, time));
+        fate.unwrap_or_else(|fault| Some(Fate::Error(fault.what)))
+    }
+
+    fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, Fault> {
+        let (began, parsed) = (Instant::now(), self.parsed.with(mutant)?);
+        let users = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
+        let mut queue: Vec<_> = users.map(|it| (it, FIRST_ROUND * it.report.work)).collect();
+        let (mut error, mut limit, mut changes) = (None, None, Vec::new());
+        while !queue.is_empty() {
+            let (model, work) = queue.remove(0);
+            let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();
+            let sharers = if work == u64::MAX { queue.len() as u32 + 1 } else { 1 };
+            let time = time.saturating_sub(began.elapsed()) / sharers;
+            let limits = Limits { memory: self.memory, work, time, progress: None };
+            let report = match parsed.translate(&model.module) {
+                Ok(it) if it.spec.next == model.translated.spec.next => continue,
+                Ok(it) => search(&it, model.checks_deadlock, limits),
+                Err(fault) => Err(fault.into()),
+            };
+            match report {
+                Ok(Report { outcome, steps, .. }) => match outcome.verdict {
+                    Verdict::Violated(it) => return Ok(Some(Fate::Caught(format!("{it} breaks in {name}")))),
+                    Verdict::Holds => {
+                        let before = (model.report.outcome.distinct, model.report.steps);
+                        changes.push((outcome.distinct, steps).cmp(&before));
+                    }
+                },
+                Err(Unfinished::Limit("work", ..)) => queue.push((model, u64::MAX)),
+                Err(Unfinished::Limit(it, ..)) => {
+                    limit = limit.or(Some(format!("{name} reached the limit of {it}")))
+                }
+                Err(Unfinished::Fault(it)) => error = error.or(Some(format!("{name}: {}", it.what))),
+            }
+        }
+        let hint = match changes.iter().filter(|it| it.is_ne()).max() {
+            Some(it) if it.is_gt() => "a model has more states or steps",
+            Some(_) => "a model has fewer states or steps",
+            None => "all models have as many states and steps as before",
+        };
+        let survived = (!changes.is_empty()).then(|| Fate::Survived(hint.into()));
+        Ok(error.map(Fate::Error).or(limit.map(Fate::Limit)).or(survived))
+    }
+}

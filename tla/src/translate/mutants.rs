@@ -1,0 +1,211 @@
+//! Finds the mutants of a module, and translates a model with one of them.
+//!
+//! A mutant replaces some tokens. All other tokens keep their lines and columns, so the lists of `/\` and `\/` keep their shape.
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    sync::Arc,
+};
+
+use super::{
+    Fault, Modules, Purpose, Translated, behaviour,
+    config::Config,
+    read, read_module,
+    syntax::{Form, Module, Node, Parser, What},
+    tokens::{self, Sort, Token},
+};
+
+const FLIPS: [(&str, &str); 4] = [("=", "#"), (r"\in", r"\notin"), ("<", ">"), ("<=", ">=")];
+
+/// One small edit of a definition.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Mutant {
+    pub file: Arc<str>,
+    pub line: usize,
+    pub definition: String,
+    pub before: String,
+    pub after: String,
+    /// `Definition: before --> after`, with a number if the module has several of these. It does not depend on lines or blanks.
+    pub name: String,
+    module: String,
+    replaced: Range<usize>,
+    by: String,
+}
+
+/// The modules of one folder, each parsed once.
+#[derive(Clone, Default)]
+pub(crate) struct Parsed(Modules);
+
+impl Parsed {
+    /// Adds the modules of a model.
+    pub(crate) fn read(&mut self, model: &crate::Module) -> Result<(), Fault> {
+        read_module(&model.tla, read(&model.tla)?, &mut self.0, &mut Vec::new()).map(drop)
+    }
+
+    pub(crate) fn translate(&self, model: &crate::Module) -> Result<Translated, Fault> {
+        let (root, (file, text)) = (model.tla.file_stem().unwrap_or_default(), read(&model.cfg)?);
+        let root = &self.0[&*root.to_string_lossy()];
+        behaviour::translate(&self.0, root, &Config::parse(&file, &text)?, Purpose::Model)
+    }
+
+    pub(crate) fn with(&self, mutant: &Mutant) -> Result<Parsed, Fault> {
+        let (mut tokens, mut copy) = (self.0[&mutant.module].tokens.clone(), self.clone());
+        let Token { line, column, .. } = tokens[mutant.replaced.start];
+        let mut new = tokens::of_cfg(&mutant.file, &mutant.by)?;
+        new.pop();
+        tokens.splice(mutant.replaced.clone(), new.into_iter().map(|it| Token { line, column, ..it }));
+        copy.0.insert(mutant.module.clone(), Parser::new(&mutant.file, &tokens).module()?.into());
+        Ok(copy)
+    }
+
+    /// The files to mutate, each with its mutants in the order of the text. A module `MC…` beside a spec has only its bounds.
+    pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, Fault> {
+        let (mut actions, mut all) = (BTreeSet::new(), BTreeMap::new());
+        let every = || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
+        while let Some((_, (name, _))) = every()
+            .find(|(module, (name, body))| !actions.contains(name) && is_action(module, body, &actions))
+        {
+            actions.insert(name);
+        }
+        let specs = self.0.values().filter(|it| &*it.at.file != "Bags");
+        let has_spec = specs.clone().any(|it| !it.name.starts_with("MC"));
+        for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
+            let (file, text) = read(module.at.file.as_ref().as_ref())?;
+            let mut found = Vec::new();
+            for (definition, body) in definitions(module) {
+                let actions = actions.clone();
+                Finder { module, text: &text, definition, actions, found: &mut found }.visit(body);
+            }
+            all.insert(file, found);
+        }
+        Ok(all)
+    }
+}
+
+fn definitions(module: &Module) -> impl Iterator<Item = (&str, &Node)> {
+    module.units.iter().filter_map(|unit| match &unit.what {
+        What::Definition(it) => Some((&*it.name, &it.body)),
+        _ => None,
+    })
+}
+
+/// Whether a formula has a prime, or uses one of these definitions.
+fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
+    let tokens = &module.tokens;
+    node.span.clone().any(|at| match tokens[at].sort {
+        Sort::Name => actions.contains(&*tokens[at].text) && tokens[at - 1].text != ".",
+        sort => sort == Sort::Sign && ["'", "UNCHANGED"].contains(&&*tokens[at].text),
+    })
+}
+
+struct Finder<'a, 'b> {
+    module: &'a Module,
+    text: &'a str,
+    definition: &'a str,
+    actions: BTreeSet<&'a str>,
+    found: &'b mut Vec<Mutant>,
+}
+
+impl<'a> Finder<'a, '_> {
+    fn visit(&mut self, node: &'a Node) {
+        let parts: Vec<&Node> = match &node.form {
+            Form::Builtin(r"/\", conjuncts) => {
+                for it in conjuncts {
+                    let is_list = matches!(it.form, Form::Builtin(r"/\", _));
+                    if !is_list && !is_action(self.module, it, &self.actions) {
+                        self.add(&it.span, it.span.clone(), "TRUE");
+                    }
+                    self.visit(it);
+                }
+                return;
+            }
+            Form::Builtin(sign, operands) => self.compare(node, sign, operands),
+            Form::Call(path, operands) => self.compare(node, &path[0], operands),
+            Form::Binding(sign, binders, body) => {
+                if *sign == r"\A" && !is_action(self.module, body, &self.actions) {
+                    self.add(&node.span, node.span.start..node.span.start + 1, r"\E");
+                }
+                let sets = binders.iter().filter_map(|it| it.set.as_ref());
+                sets.clone().filter(|_| *sign == r"\E").for_each(|set| self.widen(set));
+                sets.chain([&**body]).collect()
+            }
+            Form::Let(units, body) => {
+                for unit in units {
+                    let What::Definition(it) = &unit.what else { continue };
+                    self.actions.extend(is_action(self.module, &it.body, &self.actions).then_some(&*it.name));
+                    self.visit(&it.body);
+                }
+                vec![body]
+            }
+            Form::Record(_, fields) => fields.iter().map(|(_, value)| value).collect(),
+            Form::Except(function, updates) => {
+                [&**function].into_iter().chain(updates.iter().map(|(_, value)| value)).collect()
+            }
+            Form::Lambda(_, body) => vec![body],
+            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Vec::new(),
+        };
+        parts.into_iter().for_each(|part| self.visit(part));
+    }
+
+    /// Flips a comparison, or drops an assignment so that its variable still has a value. Returns the operands.
+    fn compare(&mut self, node: &Node, sign: &str, operands: &'a [Node]) -> Vec<&'a Node> {
+        let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == sign);
+        if let (Some((_, flipped)), [left, right]) = (flip, operands) {
+            let (written, value) = (self.written(left.span.clone()), self.written(right.span.clone()));
+            match written.strip_suffix('\'').filter(|_| ["=", r"\in"].contains(&sign)) {
+                Some(variable) if variable == value => {}
+                Some(variable) => self.add(&node.span, node.span.clone(), &format!("UNCHANGED {variable}")),
+                None => self.add(&node.span, left.span.end..left.span.end + 1, flipped),
+            }
+        }
+        operands.iter().collect()
+    }
+
+    /// Lets an `\E` over `S \ T` or `{x \in S : P}` range over all of `S`.
+    fn widen(&mut self, set: &Node) {
+        let whole = match &set.form {
+            Form::Builtin(r"\", operands) => operands.first(),
+            Form::Binding("filter", binders, _) => binders[0].set.as_ref(),
+            _ => None,
+        };
+        if let Some(whole) = whole {
+            self.add(&set.span, set.span.clone(), &self.written(whole.span.clone()));
+        }
+    }
+
+    /// Adds the mutant that replaces some of the tokens that are shown.
+    fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
+        let (left, right) =
+            (self.written(shown.start..replaced.start), self.written(replaced.end..shown.end));
+        let (before, after) = (self.written(shown.clone()), format!("{left} {by} {right}").trim().to_owned());
+        if before == after {
+            return;
+        }
+        let name = format!("{}: {before} --> {after}", self.definition);
+        let is_same =
+            |it: &&Mutant| it.definition == self.definition && it.before == before && it.after == after;
+        let twins = self.found.iter().filter(is_same).count();
+        self.found.push(Mutant {
+            file: self.module.at.file.clone(),
+            line: self.module.tokens[replaced.start].line,
+            definition: self.definition.into(),
+            name: if twins == 0 { name } else { format!("{name} ({})", twins + 1) },
+            module: self.module.name.clone(),
+            by: by.into(),
+            before,
+            after,
+            replaced,
+        });
+    }
+
+    /// The tokens as the author spelled them, on one line and without comments.
+    fn written(&self, span: Range<usize>) -> String {
+        let tokens = &self.module.tokens;
+        let piece = |at: usize| {
+            let is_apart = at > span.start && tokens[at - 1].bytes.end < tokens[at].bytes.start;
+            [if is_apart { " " } else { "" }, &self.text[tokens[at].bytes.clone()]]
+        };
+        span.clone().flat_map(piece).collect()
+    }
+}
