@@ -1,5 +1,6 @@
 //! Checks the mutants of a spec with its models. Only a violated property catches a mutant.
 use std::{
+    cmp::Ordering,
     collections::BTreeMap,
     path::Path,
     sync::Arc,
@@ -37,7 +38,7 @@ pub struct Mutation {
     /// The reasons in the files `….harmless.toml`, by the file of the module and the name of the mutant.
     pub harmless: BTreeMap<(Arc<str>, String), String>,
     parsed: Parsed,
-    /// The cheapest comes first.
+    /// The cheapest comes first, and the witnesses last.
     models: Vec<Original>,
     memory: usize,
 }
@@ -45,8 +46,26 @@ pub struct Mutation {
 struct Original {
     module: Module,
     checks_deadlock: bool,
+    /// A model `wit_…` states that a state is reachable, so its property breaks if it has no counterexample.
+    is_witness: bool,
     translated: Translated,
     report: Report,
+}
+
+impl Original {
+    /// Takes only the steps and their fairness from the mutant. An edit of a shared definition would otherwise change the properties too.
+    fn with_steps_of(&self, mut mutant: Translated) -> Translated {
+        let (spec, original) = (&mut mutant.spec, &self.translated);
+        spec.init.clone_from(&original.spec.init);
+        spec.invariants.clone_from(&original.spec.invariants);
+        spec.invariant_names.clone_from(&original.spec.invariant_names);
+        spec.safety_properties.clone_from(&original.spec.safety_properties);
+        spec.liveness_properties.clone_from(&original.spec.liveness_properties);
+        mutant.constraints.clone_from(&original.constraints);
+        mutant.action_constraints.clone_from(&original.action_constraints);
+        mutant.assumptions.clear();
+        mutant
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -92,12 +111,17 @@ impl Mutation {
                     refuse(format!("it reaches the limit of {limit}; mutants need a smaller model"))
                 }
             })?;
-            if let Verdict::Violated(property) = &report.outcome.verdict {
-                return Err(refuse(format!("{property} is violated without any mutation; fix that first")));
+            let is_witness = module.cfg.file_stem().is_some_and(|it| it.to_string_lossy().contains(".wit_"));
+            match (&report.outcome.verdict, is_witness) {
+                (Verdict::Violated(it), false) => {
+                    return Err(refuse(format!("{it} is violated without any mutation; fix that first")));
+                }
+                (Verdict::Holds, true) => return Err(refuse("a witness must have a counterexample".into())),
+                _ => {}
             }
-            models.push(Original { module: module.clone(), checks_deadlock, translated, report });
+            models.push(Original { module: module.clone(), checks_deadlock, is_witness, translated, report });
         }
-        models.sort_by_key(|model| model.report.work);
+        models.sort_by_key(|model| (model.is_witness, model.report.work));
         let (mut mutants, mut harmless) = (Vec::new(), BTreeMap::new());
         for (file, found) in parsed.mutants().map_err(|fault| fault.error(None))? {
             let path = Path::new(&*file).with_extension("harmless.toml");
@@ -112,7 +136,9 @@ impl Mutation {
                 if why.trim().is_empty() {
                     return Err(bad("a `why` is empty; say why those mutants are harmless".into()));
                 }
-                harmless.extend(mutants.into_iter().map(|name| ((file.clone(), name), why.clone())));
+                harmless.extend(
+                    mutants.into_iter().map(|name| ((file.clone(), name.trim().into()), why.clone())),
+                );
             }
             for mutant in found {
                 if models.iter().any(|model| model.translated.used.contains(&mutant.definition)) {
@@ -145,11 +171,15 @@ impl Mutation {
             let limits = Limits { memory: self.memory, work, time, progress: None };
             let report = match parsed.translate(&model.module) {
                 Ok(it) if it.spec.next == model.translated.spec.next => continue,
-                Ok(it) => search(&it, model.checks_deadlock, limits),
+                Ok(it) => search(&model.with_steps_of(it), model.checks_deadlock, limits),
                 Err(fault) => Err(fault.into()),
             };
             match report {
                 Ok(Report { outcome, steps, .. }) => match outcome.verdict {
+                    Verdict::Violated(_) if model.is_witness => changes.push(Ordering::Equal),
+                    Verdict::Holds if model.is_witness => {
+                        return Ok(Some(Fate::Caught(format!("the witness {name} is no longer reachable"))));
+                    }
                     Verdict::Violated(it) => return Ok(Some(Fate::Caught(format!("{it} breaks in {name}")))),
                     Verdict::Holds => {
                         let before = (model.report.outcome.distinct, model.report.steps);

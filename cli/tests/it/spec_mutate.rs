@@ -48,6 +48,33 @@ error Next: (1..3) \ {3} --> (1..3)";
 }
 
 #[test]
+fn properties_are_not_mutated_and_a_witness_must_stay_reachable() {
+    let spec = r"EXTENDS Naturals
+VARIABLE x
+Init == x = 0
+Small(n) == n < 3
+Next == \E d \in ({1, 9} \ {9}) : x' = (x + d) % 12 /\ Small(x')
+Safe == Small(x)
+NeverTwo == x # 2";
+    let here =
+        model("mutate-shared", &[("M", spec)], "INIT Init NEXT Next INVARIANT Safe CHECK_DEADLOCK FALSE");
+    fs::write(here.join("M.wit_two.cfg"), "INIT Init NEXT Next INVARIANT NeverTwo CHECK_DEADLOCK FALSE")
+        .expect("it is written");
+    let details = |line| {
+        let report: Json = serde_json::from_slice(&synod(&here, line).stdout).expect("a document");
+        let line = |it: &Json| ["after", "detail"].map(|key| it[key].as_str().expect("a text")).join(": ");
+        report["mutants"].as_array().expect("a list").iter().map(line).collect::<Vec<_>>().join("\n")
+    };
+    let expected = "n > 3: a model has fewer states or steps
+{1, 9}: all models have as many states and steps as before
+UNCHANGED x: a model has fewer states or steps
+TRUE: Safe breaks in M";
+    assert_eq!(details("spec M.tla --mutate --json"), expected);
+    let only = "spec M.tla --mutate --json --cfg M.cfg --cfg wit_two --only Small:";
+    assert_eq!(details(only), "n > 3: the witness M.wit_two is no longer reachable");
+}
+
+#[test]
 fn a_spec_that_does_not_hold_or_has_no_property_is_refused() {
     for (cfg, said) in
         [("", "names no INVARIANT"), ("INVARIANT Init", "Init is violated without any mutation")]

@@ -94,6 +94,10 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::patience)]
     pub timeout: Duration,
 
+    /// Try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be repeated
+    #[arg(long, value_name = "TEXT", requires = "mutate")]
+    pub only: Vec<String>,
+
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,

@@ -90,12 +90,13 @@ fn definitions(module: &Module) -> impl Iterator<Item = (&str, &Node)> {
     })
 }
 
-/// Whether a formula has a prime, or uses one of these definitions.
+/// Whether a formula may give a variable its next value, itself or by one of these definitions.
 fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     let tokens = &module.tokens;
     node.span.clone().any(|at| match tokens[at].sort {
         Sort::Name => actions.contains(&*tokens[at].text) && tokens[at - 1].text != ".",
-        sort => sort == Sort::Sign && ["'", "UNCHANGED"].contains(&&*tokens[at].text),
+        Sort::Sign if tokens[at].text == "'" => ["=", r"\in"].contains(&&*tokens[at + 1].text),
+        sort => sort == Sort::Sign && tokens[at].text == "UNCHANGED",
     })
 }
 
@@ -165,6 +166,7 @@ impl<'a> Finder<'a, '_> {
     /// Lets an `\E` over `S \ T` or `{x \in S : P}` range over all of `S`.
     fn widen(&mut self, set: &Node) {
         let whole = match &set.form {
+            Form::Builtin("(", inner) => return self.widen(&inner[0]),
             Form::Builtin(r"\", operands) => operands.first(),
             Form::Binding("filter", binders, _) => binders[0].set.as_ref(),
             _ => None,

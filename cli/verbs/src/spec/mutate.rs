@@ -27,8 +27,8 @@ pub(super) fn of_module(args: &SpecArgs, file: &Path) -> Exit {
 }
 
 pub(super) fn of_shelf(args: &SpecArgs, shelf: &Shelf, models: &[&Model]) -> Exit {
-    let holding: Vec<_> = models.iter().filter(|model| model.breaks.is_none()).collect();
-    let folders = holding.chunk_by(|one, other| one.algorithm() == other.algorithm());
+    let used: Vec<_> = models.iter().filter(|it| it.breaks.is_none() || it.cfg.contains(".wit_")).collect();
+    let folders = used.chunk_by(|one, other| one.algorithm() == other.algorithm());
     let folders: Vec<_> = folders.map(|models| models.iter().map(|it| shelf.module(it)).collect()).collect();
     run(args, &folders, false).unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
 }
@@ -38,10 +38,15 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
     let (jobs, mut told) = (thread::available_parallelism().map_or(1, usize::from), Instant::now());
     for models in folders {
         let mutation = Mutation::of(models, deadlocks, &options(args))?;
-        let (mutants, mut unused) = (&mutation.mutants, mutation.harmless.clone());
-        let check = |place: u64| mutation.check(&mutants[place as usize], args.timeout);
+        let is_wanted = |file: &str, name: &str| {
+            args.only.is_empty() || args.only.iter().any(|it| format!("{file}: {name}").contains(it))
+        };
+        let mutants: Vec<_> = mutation.mutants.iter().filter(|it| is_wanted(&it.file, &it.name)).collect();
+        let mut unused = mutation.harmless.clone();
+        unused.retain(|(file, name), _| is_wanted(file, name));
+        let check = |place: u64| mutation.check(mutants[place as usize], args.timeout);
         hunt(0..mutants.len() as u64, jobs, &AtomicBool::new(false), &check, &mut |place, fate| {
-            let it = &mutants[place as usize];
+            let it = mutants[place as usize];
             if told.elapsed() > BETWEEN_PROGRESS {
                 eprintln!("progress: {} of {} mutants, at {}:{}", place + 1, mutants.len(), it.file, it.line);
                 told = Instant::now();
@@ -72,7 +77,7 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
         );
     }
     if table.is_empty() {
-        let why = "there is no mutant to try: it takes a model that must hold, and an action with a guard or an assignment";
+        let why = "there is no mutant to try: it takes a model that must hold, and an action with a guard or an assignment that --only admits";
         return Err(TlaError::BadModule {
             path: args.algorithm.as_deref().unwrap_or("tla").into(),
             why: why.into(),
@@ -101,9 +106,10 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
     let width = table.keys().map(String::len).max().unwrap_or_default();
     println!("{:width$}{}", "spec", COLUMNS.map(|it| format!("{it:>10}")).concat());
     rows.for_each(|(file, row)| println!("{file:width$}{}", row.map(|(_, it)| format!("{it:>10}")).concat()));
-    if has("survived") {
+    if let Some((file, _)) = table.iter().find(|(_, row)| row.contains_key("survived")) {
         eprintln!(
-            "note: for each survivor, add a property or a model, or give a reason in the spec's .harmless.toml (docs/specs.md)"
+            "note: for each survivor, add a property or a model, or give a reason in {} (docs/specs.md)",
+            Path::new(file).with_extension("harmless.toml").display()
         );
     }
     Ok(exit)
