@@ -34,6 +34,8 @@ pub(crate) struct Clients {
     arrivals: Option<Arrivals>,
     /// The slots of the clients that make the calls of a scenario.
     scripted: Range<u32>,
+    /// The number of these calls that are still to be made. The limit on calls does not end the safety phase before them.
+    scripted_left: usize,
 }
 
 #[derive(Clone)]
@@ -78,6 +80,7 @@ impl Clients {
             begun: 0,
             ended: 0,
             arrivals: Arrivals::new(config),
+            scripted_left: scripted.len(),
             scripted,
         }
     }
@@ -214,7 +217,10 @@ impl Engine<'_> {
         let is_scripted = self.clients.scripted.contains(&slot);
         match &client.open {
             None if is_scripted && self.phase != Phase::Safety => {}
-            None => self.call(slot),
+            None => {
+                self.clients.scripted_left -= usize::from(is_scripted);
+                self.call(slot);
+            }
             Some(open) if self.now >= open.give_up_at => self.give_up(slot),
             Some(_) => {
                 let next =
@@ -227,7 +233,7 @@ impl Engine<'_> {
     /// Makes a new call, unless the safety phase has enough, or the healed nodes have served.
     fn call(&mut self, slot: u32) {
         if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
-            if self.clients.begun >= self.config.operations {
+            if self.clients.begun >= self.config.operations && !self.clients.scripted.contains(&slot) {
                 return;
             }
             self.clients.begun += 1;
@@ -406,7 +412,7 @@ impl Engine<'_> {
     fn ended(&mut self) {
         if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
             self.clients.ended += 1;
-            if self.clients.ended >= self.config.operations {
+            if self.clients.ended >= self.config.operations && self.clients.scripted_left == 0 {
                 self.end_safety();
             }
         }

@@ -32,8 +32,9 @@ impl<N: Node> Load<N> {
         if requests.is_empty() {
             return self;
         }
-        let ask = move |client, nth, draws: &mut Draws| match requests.iter().find(|it| it.0 == client) {
-            Some((_, request)) => request.clone(),
+        let requests = BTreeMap::from_iter(requests);
+        let ask = move |client, nth, draws: &mut Draws| match requests.get(&client) {
+            Some(request) => request.clone(),
             None => (self.ask)(client, nth, draws),
         };
         Load::new(ask).repeating(self.repeat)

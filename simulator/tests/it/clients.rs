@@ -72,6 +72,9 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
         _ => None,
     });
     assert_eq!(tries.collect::<Vec<_>>(), (0..10).map(|nth| (100 + 400 * nth, 2)).collect::<Vec<_>>());
+    let few = Config { operations: 1, ..config.clone() };
+    let clients: Vec<_> = run(few, &mut Recording::default()).calls.iter().map(|it| it.client.0).collect();
+    assert!(clients.contains(&3), "the limit on calls has dropped it: {clients:?}");
     for (call, why) in [("1s n9 x", "the nodes are n1 to"), ("100% n1 x", "comes too late")] {
         config.set_knob("client.call.1", call).unwrap();
         assert!(config.check().unwrap_err().to_string().contains(why));

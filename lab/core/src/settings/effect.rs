@@ -40,7 +40,8 @@ pub fn without_effect(
     let mut given: Vec<&Override> = Vec::new();
     // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
     let of_scenario = scenario.into_iter().flat_map(|it| &it.knobs).filter(|it| !it.0.starts_with("load."));
-    for setting in of_scenario.chain(set).rev() {
+    // A scripted call always has an effect, and a scenario may have thousands.
+    for setting in of_scenario.chain(set).rev().filter(|it| !it.0.starts_with("client.call.")) {
         if !BOUNDS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
             given.insert(0, setting);
         }
