@@ -8,6 +8,7 @@ use std::{
 };
 
 use serde::Deserialize;
+use tla_checker::ast::{SafetyProperty, Spec};
 
 use crate::{
     Module, Mutant, Options, Report, Shelf, TlaError, Verdict, cfg,
@@ -53,19 +54,31 @@ struct Original {
 }
 
 impl Original {
-    /// Takes only the steps and their fairness from the mutant. An edit of a shared definition would otherwise change the properties too.
+    /// Takes the steps and their fairness from the mutant, and keeps the properties, since an edit of a shared definition must not weaken them.
+    /// A property that uses an action follows the mutant. Otherwise `[][Next]_vars` would catch every new step.
     fn with_steps_of(&self, mut mutant: Translated) -> Translated {
         let (spec, original) = (&mut mutant.spec, &self.translated);
+        let stays = |name: &Arc<str>| !original.about_actions.contains(name);
         spec.init.clone_from(&original.spec.init);
-        spec.invariants.clone_from(&original.spec.invariants);
-        spec.invariant_names.clone_from(&original.spec.invariant_names);
-        spec.safety_properties.clone_from(&original.spec.safety_properties);
-        spec.liveness_properties.clone_from(&original.spec.liveness_properties);
+        let named =
+            |spec: &Spec| spec.invariant_names.clone().into_iter().zip(spec.invariants.clone()).collect();
+        let mut invariants: Vec<_> = named(spec);
+        restore(&mut invariants, &named(&original.spec), |(name, _)| name.iter().all(stays));
+        (spec.invariant_names, spec.invariants) = invariants.into_iter().unzip();
+        restore(&mut spec.safety_properties, &original.spec.safety_properties, |it| match it {
+            SafetyProperty::Init { name, .. } | SafetyProperty::Action { name, .. } => stays(name),
+        });
+        restore(&mut spec.liveness_properties, &original.spec.liveness_properties, |it| stays(&it.name));
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
         mutant.assumptions.clear();
         mutant
     }
+}
+
+fn restore<T: Clone>(mutated: &mut Vec<T>, original: &[T], stays: impl Fn(&T) -> bool) {
+    mutated.retain(|it| !stays(it));
+    mutated.splice(..0, original.iter().filter(|it| stays(it)).cloned());
 }
 
 #[derive(Default, Deserialize)]

@@ -70,6 +70,8 @@ pub(crate) struct Translated {
     pub(crate) actions: Vec<Action>,
     /// The names of the definitions that the actions of the specification use.
     pub(crate) used: Vec<String>,
+    /// The invariants and properties that use an action of the specification, as `ENABLED Send` does.
+    pub(crate) about_actions: Vec<Arc<str>>,
     /// The places of the definitions that the cfg names.
     pub(crate) places: BTreeMap<Arc<str>, Place>,
     /// The place of the SPECIFICATION or INIT.
@@ -106,6 +108,7 @@ impl Translated {
             warnings: Vec::new(),
             actions: Vec::new(),
             used: Vec::new(),
+            about_actions: Vec::new(),
             places: BTreeMap::new(),
             at: at.clone(),
         }

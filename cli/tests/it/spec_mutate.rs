@@ -55,6 +55,7 @@ Init == x = 0
 Small(n) == n < 3
 Next == \E d \in ({1, 9} \ {9}) : x' = (x + d) % 12 /\ Small(x')
 Safe == Small(x)
+Itself == [][Next]_x
 NeverTwo == x # 2";
     let here =
         model("mutate-shared", &[("M", spec)], "INIT Init NEXT Next INVARIANT Safe CHECK_DEADLOCK FALSE");
@@ -70,6 +71,9 @@ NeverTwo == x # 2";
 UNCHANGED x: a model has fewer states or steps
 TRUE: Safe breaks in M";
     assert_eq!(details("spec M.tla --mutate --json"), expected);
+    fs::write(here.join("M.own.cfg"), "INIT Init NEXT Next PROPERTY Itself CHECK_DEADLOCK FALSE")
+        .expect("it is written");
+    assert!(!details("spec M.tla --mutate --json --cfg own").contains("breaks"));
     let only = "spec M.tla --mutate --json --cfg M.cfg --cfg wit_two --only Small:";
     assert_eq!(details(only), "n > 3: the witness M.wit_two is no longer reachable");
 }

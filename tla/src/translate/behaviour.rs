@@ -1,5 +1,5 @@
 //! Puts a model together from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check.
-use std::sync::Arc;
+use std::{mem, sync::Arc};
 
 use tla_checker::{
     ast::{Expr, FairnessConstraint, LivenessProperty, SafetyProperty, Spec},
@@ -47,8 +47,13 @@ pub(super) fn translate(
         _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     model.used = lowering.used.iter().map(|name| (*name).to_owned()).collect();
+    let own = mem::take(&mut lowering.primed);
+    let about_actions = |lowering: &mut Lowering<'_>, node| {
+        (!mem::take(&mut lowering.primed).is_disjoint(&own)).then(|| name_of(node).into())
+    };
     for node in &config.invariants {
         let (name, invariant) = (name_of(node), lowering.up_to(Level::State, node, cx));
+        model.about_actions.extend(about_actions(&mut lowering, node));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.entries[it].leveled.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
             return Err(node.at.mistake(format!(
@@ -72,7 +77,9 @@ pub(super) fn translate(
         });
     }
     for node in &config.properties {
+        lowering.primed.clear();
         let formula = lowering.formula(node, cx)?;
+        model.about_actions.extend(about_actions(&mut lowering, node));
         if !is_property(&formula) {
             return Err(node.at.refuse(format!("the shape of the property {}", name_of(node))));
         }
@@ -101,7 +108,7 @@ pub(super) fn translate(
             .notes
             .push(format!("the model does not use these definitions, and they were not read: {skipped}"));
     }
-    model.actions = std::mem::take(&mut lowering.actions);
+    model.actions = mem::take(&mut lowering.actions);
     let checked = || {
         config
             .invariants

@@ -95,6 +95,8 @@ pub(super) struct Lowering<'a> {
     /// The names of the definitions that actions have used so far, and whether an action is being translated.
     pub(super) used: BTreeSet<&'a str>,
     is_in_action: bool,
+    /// The bodies of the definitions with primes that have been used so far.
+    pub(super) primed: BTreeSet<*const Node>,
     /// The number of entries that the modules have. Later ones are arguments, bound names and `LET` definitions.
     pub(super) declared: usize,
     root: Scope,
@@ -114,7 +116,7 @@ impl<'a> Lowering<'a> {
         at: &'a Place,
     ) -> Self {
         let (kinds, level) = (Kinds::new(), Level::Constant);
-        let (actions, used, variables, recursions, size, depth) = Default::default();
+        let (actions, used, primed, variables, recursions, size, depth) = Default::default();
         Lowering {
             declared: names.entries.len(),
             names,
@@ -124,6 +126,7 @@ impl<'a> Lowering<'a> {
             level,
             actions,
             used,
+            primed,
             is_in_action: false,
             root,
             replacements,
@@ -184,6 +187,9 @@ impl<'a> Lowering<'a> {
         }
         if let Meaning::Defined { definition, .. } = self.names.entries[entry].meaning {
             self.used.extend(self.is_in_action.then_some(&*definition.name));
+            if self.names.entries[entry].leveled.level == Level::Action {
+                self.primed.insert(&definition.body);
+            }
         }
         let cx = self.entering(entry, cx);
         match self.names.entries[entry].meaning.clone() {
