@@ -3,6 +3,7 @@
 EXTENDS TCommit
 
 WitCommits == \A r \in RM : rmState[r] # "committed"
+WitAborts  == \A r \in RM : rmState[r] # "aborted"
 
 \* It looks at itself instead of at all.
 BugCommitAlone == TRUE
