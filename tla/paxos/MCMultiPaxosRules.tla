@@ -160,6 +160,17 @@ Alone ==
     \/ Cue(14) /\ Propose(s1, <<NoOp>>)
     \/ Cue(15) /\ Choose(s1, 2)
 
+\* s2 votes for slot 2 alone, and then leads with a gap in its votes.
+Gap ==
+    \/ Campaign(1, s1, 1, s2)
+    \/ Cue(4) /\ BecomeLeader(s1)
+    \/ Cue(5) /\ Propose(s1, <<"c1">>)
+    \/ Cue(6) /\ Propose(s1, <<"c2">>)
+    \/ Cue(7) /\ Hears(s2, s1, 2)
+    \/ Campaign(8, s2, 2, s3)
+    \/ Cue(11) /\ BecomeLeader(s2)
+
+GapSpec      == Opening /\ [][Gap \/ Stray]_mcvars
 ComebackSpec == Opening /\ [][Comeback \/ Stray]_mcvars
 LaggingSpec  == Opening /\ [][Lagging \/ Stray]_mcvars
 AloneSpec    == Opening /\ [][Alone \/ Stray]_mcvars

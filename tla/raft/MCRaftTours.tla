@@ -222,6 +222,13 @@ Rejoins ==
     \o Free(s2) \o Hears(s2, s3) \o Copies(s2, s4, 4, 6) \o Asks(s2, s5) \o Commits(s2, 6)
     \o LetsIn(s2, s3) \o Learns(s3, 2) \o Free(s3)
 
+\* There are five servers. s5 may not commit by a message of term 3 while it is in term 1, since the leader of term 2 lacks that entry.
+Laggard ==
+    Do(s1, "appends an expiry") \o Sends(s1, 1, 2) \o Hears(s5, s1)
+    \o Do(s2, "stands") \o Learns(s3, 2) \o Asks(s2, s3) \o Wins(s2, s4, 2)
+    \o Learns(s1, 2) \o Do(s1, "stands") \o Learns(s3, 3) \o Asks(s1, s3) \o Wins(s1, s4, 3)
+    \o Copies(s1, s3, 1, 3) \o Asks(s1, s4) \o Commits(s1, 3) \o Beats(s1, 2) \o BeatsBare(s1, 2) \o Free(s5)
+
 \* A cluster of one server with a slow disk loses its first term in a crash, and keeps it the second time.
 Alone ==
     Do(s1, "stands") \o Do(s1, "leads") \o Commits(s1, 1) \o Do(s1, "restarts")

@@ -1,6 +1,5 @@
 //! Checks the mutants of a spec with its models. Only a violated property catches a mutant.
 use std::{
-    cmp::Ordering,
     collections::BTreeMap,
     path::Path,
     sync::Arc,
@@ -175,7 +174,7 @@ impl Mutation {
         let (began, parsed) = (Instant::now(), self.parsed.with(mutant)?);
         let users = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
         let mut queue: Vec<_> = users.map(|it| (it, FIRST_ROUND * it.report.work)).collect();
-        let (mut error, mut limit, mut changes) = (None, None, Vec::new());
+        let (mut error, mut limit, mut changes, mut keeps_witness) = (None, None, Vec::new(), false);
         while !queue.is_empty() {
             let (model, work) = queue.remove(0);
             let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();
@@ -189,7 +188,7 @@ impl Mutation {
             };
             match report {
                 Ok(Report { outcome, steps, .. }) => match outcome.verdict {
-                    Verdict::Violated(_) if model.is_witness => changes.push(Ordering::Equal),
+                    Verdict::Violated(_) if model.is_witness => keeps_witness = true,
                     Verdict::Holds if model.is_witness => {
                         return Ok(Some(Fate::Caught(format!("the witness {name} is no longer reachable"))));
                     }
@@ -209,9 +208,10 @@ impl Mutation {
         let hint = match changes.iter().filter(|it| it.is_ne()).max() {
             Some(it) if it.is_gt() => "a model has more states or steps",
             Some(_) => "a model has fewer states or steps",
+            None if changes.is_empty() => "only witnesses use it, and they are still reachable",
             None => "all models have as many states and steps as before",
         };
-        let survived = (!changes.is_empty()).then(|| Fate::Survived(hint.into()));
+        let survived = (keeps_witness || !changes.is_empty()).then(|| Fate::Survived(hint.into()));
         Ok(error.map(Fate::Error).or(limit.map(Fate::Limit)).or(survived))
     }
 }
