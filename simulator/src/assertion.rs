@@ -33,7 +33,7 @@ fn keep(info: &PanicHookInfo<'_>) {
 /// # Errors
 /// What the node asserted, and where in its source.
 #[inline]
-pub(crate) fn inside_node<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+pub fn inside_node<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     IN_NODE.set(true);
     // A node that is left half changed is never used again, because the run ends.
     let result = panic::catch_unwind(AssertUnwindSafe(run));

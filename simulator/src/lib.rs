@@ -114,6 +114,8 @@ mod steps;
 
 mod alarm;
 mod assertion;
+#[doc(hidden)]
+pub use assertion::inside_node;
 pub use assertion::{panic_place, panic_step};
 mod client;
 mod rate;

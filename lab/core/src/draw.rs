@@ -179,6 +179,7 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
         make_room(subject, &mut config, scenario);
     }
     config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, LOAD, 0));
+    config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
     if config.clients_keep_ids() {
         // Such clients matter most when they give up sooner than a cluster replaces its leader.
         config.client.give_up_after =
@@ -244,6 +245,16 @@ pub(crate) fn with_thresholds(mut words: Words, thresholds: &[(&str, usize)], dr
         words.insert(format!("threshold.{name}"), small.to_string());
     }
     words
+}
+
+/// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
+pub(crate) fn take_size(words: &mut Words) -> Option<u32> {
+    words.remove("cluster.nodes")?.parse().ok()
+}
+
+/// Says whether the algorithm chooses the sizes of its clusters, so that shrinking must not try others.
+pub(crate) fn chooses_size(drawn_load: fn(u32, &mut Draws) -> Words, nodes: u32) -> bool {
+    take_size(&mut drawn_load(nodes, &mut Draws::new(0, Site::Swarm, LOAD, 0))).is_some()
 }
 
 fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {

@@ -14,6 +14,7 @@ use synod_simulator::{
 
 use crate::{
     counterexample::search::{Found, PATIENCE, shrink},
+    draw::take_size,
     load::Load,
     simulated::Simulated,
     subject::drawn,
@@ -61,7 +62,8 @@ fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let loses_disks = A::FAULTS.contains(&Fault::Wipe) && draws.chance(0.5) && liars.is_empty();
     let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 }.max(A::LEAST_NODES);
     let nodes = if liars.is_empty() { nodes } else { run.nodes };
-    let words = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
+    let mut words = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
+    let nodes = take_size(&mut words).unwrap_or(nodes);
     let (tolerance, load) =
         (A::tolerance_under(&words, nodes), A::load(&words).unwrap_or_else(|_| Load::new(A::request)));
     let config = A::drawn_config(nodes, draws);
@@ -88,6 +90,7 @@ fn judged<A: Simulated>(judge: &Judge<A>, seed: u64, schedule: &Schedule<'_, A::
     let watch = RefCell::new(judge.watch());
     let observer: DynObserver<'_, A::Node> = &watch;
     let mut world = judge.world(judge.nodes, observer, Chance::seeded(seed));
+    world.tick_and_flush = A::TICK_AND_FLUSH;
     let mut actions = schedule(&mut world);
     let violation = judge.end(&mut world).or_else(|| {
         if judge.liars.identities().len() as u32 > A::byzantine(judge.nodes).tolerated {

@@ -154,6 +154,10 @@ pub trait Simulated: Algorithm {
     /// at once are left out: the untimed runs of each seed, and those that would tell a failure without its times.
     const TRUSTS_TIMERS: bool = false;
 
+    /// The timers of a node that counts ticks, and flushes its inputs a little later. The untimed runs fire them as often as it needs.
+    #[doc(hidden)]
+    const TICK_AND_FLUSH: Option<[<Self::Node as Node>::Timer; 2]> = None;
+
     /// The faults that the algorithm is made for. With [`Fault::Wipe`] among them ([`Fault::EVERY`]), a node that lost its
     /// disk joins anew by itself.
     const FAULTS: &'static [Fault] = &Fault::ALL;
@@ -254,7 +258,7 @@ pub trait Simulated: Algorithm {
     }
 
     /// Draws such a description for a seed of a sweep. It may also have `client.keeps_id = true`, if clients may give a call up and go on
-    /// under the same id.
+    /// under the same id, and `cluster.nodes = 5`, which replaces the drawn size of the cluster. Shrinking then keeps that size.
     fn drawn_load(nodes: u32, draws: &mut Draws) -> Words {
         let _ = (nodes, draws);
         Words::new()

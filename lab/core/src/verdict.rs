@@ -9,6 +9,7 @@ use synod_simulator::{
 };
 
 use crate::{
+    draw::chooses_size,
     endless::ENDLESS,
     liars,
     load::Words,
@@ -267,7 +268,11 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
 
     fn least_nodes(&self) -> u32 {
         // A plan is made for one size, and a smaller cluster would tolerate fewer liars.
-        if self.liars.is_empty() { A::LEAST_NODES } else { self.nodes }
+        if self.liars.is_empty() && !chooses_size(A::drawn_load, self.nodes) {
+            A::LEAST_NODES
+        } else {
+            self.nodes
+        }
     }
 
     fn world<'a>(

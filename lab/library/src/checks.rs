@@ -8,21 +8,36 @@ use synod_lab_core::{
 
 use crate::{
     data::{Event, Timer, View, names},
+    library::Kind,
     node::Hosted,
 };
 
 pub(crate) const AGREEMENT: &str = "Agreement";
+const ELECTION_SAFETY: &str = "Election Safety";
 pub(crate) const VALIDITY: &str = "Validity";
 pub(crate) const IN_ORDER: &str = "Entries are applied in order";
 pub(crate) const NEVER_FALLS: &str = "The decided index never falls";
 pub(crate) const EDITS_SHOW: &str = "Edits change the value";
 pub(crate) const LIVE_MEMBERS: &str = "Members are the live nodes";
 
-/// Nodes that have applied equally many entries have executed the same calls. This also reports what a node found by itself.
+/// Returns the names of what Synod checks after each step of such a library.
+pub(crate) fn properties(kind: Kind) -> &'static [&'static str] {
+    match kind {
+        Kind::Log => &[AGREEMENT, ELECTION_SAFETY, VALIDITY, IN_ORDER, NEVER_FALLS],
+        Kind::Service => &[ELECTION_SAFETY],
+        Kind::Membership => &[LIVE_MEMBERS],
+        Kind::DataType => &[EDITS_SHOW],
+    }
+}
+
+/// Nodes that have applied equally many entries have executed the same calls, and a term has one leader. This also reports what a
+/// node found by itself.
 #[derive(Clone, Default)]
 pub(crate) struct Agreement {
     /// The first node that reached each index.
     first: BTreeMap<u64, Witness>,
+    /// The leader of each term. Its `state` is unused.
+    leaders: BTreeMap<u64, Witness>,
     /// How many records each node has written.
     written: BTreeMap<NodeId, u64>,
 }
@@ -40,13 +55,26 @@ impl Observer<Hosted> for Agreement {
         let Place::Node(node) = step.place else { return Ok(()) };
         if let What::Crashed { records } = step.what {
             // A real node would have crashed within its blocking sync, and never have come to apply what followed.
-            self.first.retain(|_, first| first.node != node || first.after_records <= records);
+            for witnesses in [&mut self.first, &mut self.leaders] {
+                witnesses.retain(|_, first| first.node != node || first.after_records <= records);
+            }
             self.written.insert(node, records);
         }
         for effect in step.what.effects() {
             match effect {
                 Effect::Persist(_) => *self.written.entry(node).or_default() += 1,
                 Effect::Event(Event::Violated(violation)) => return Err(violation.clone()),
+                &Effect::Event(Event::LeadsTerm(term)) => {
+                    let after_records = self.written.get(&node).copied().unwrap_or(0);
+                    let first =
+                        self.leaders.entry(term).or_insert(Witness { node, state: 0, after_records }).node;
+                    if first != node {
+                        return Err(Violation::new(
+                            ELECTION_SAFETY,
+                            format!("{first} and {node} both lead term {term}"),
+                        ));
+                    }
+                }
                 &Effect::Event(Event::Applied { index, state, .. } | Event::Restored { index, state }) => {
                     let after_records = self.written.get(&node).copied().unwrap_or(0);
                     let first = self.first.entry(index).or_insert(Witness { node, state, after_records });
@@ -64,6 +92,11 @@ impl Observer<Hosted> for Agreement {
             }
         }
         Ok(())
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (property == ELECTION_SAFETY && self.leaders.is_empty())
+            .then(|| "no node led and told its `term`".to_owned())
     }
 }
 

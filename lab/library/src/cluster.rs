@@ -1,5 +1,6 @@
 //! A library under test: its adapter, its settings, and how it is swept.
 use std::{
+    any::{Any, TypeId, type_name},
     fmt,
     io::{self, Write as _},
     ops::Range,
@@ -12,13 +13,17 @@ use std::{
 };
 
 use synod_lab_core::{
-    Entry, context, holds,
+    Entry, Fault, Simulated, Subject, context,
+    counterexample::search::Shrunk,
+    holds,
     testing::{Sweep, Test},
 };
 
 use crate::{
-    Boot, DataType, Log, Membership,
+    Boot, DataType, Log, Membership, checks,
+    invariants::OwnInvariants,
     library::{Guest, Kind},
+    service::Clients,
     settings::{BATCH_INPUTS, NODES, SEED, TCP},
     simulated::AnyLibrary,
 };
@@ -30,6 +35,16 @@ pub struct Cluster {
     pub(crate) name: &'static str,
     pub(crate) kind: Kind,
     pub(crate) boot: Arc<BootFn>,
+    /// The type that `boot` makes, and its name.
+    pub(crate) adapter: (TypeId, &'static str),
+    pub(crate) clients: Option<Arc<dyn Clients>>,
+    pub(crate) invariants: OwnInvariants,
+    /// The names of all that is checked after each step.
+    pub(crate) properties: &'static [&'static str],
+    pub(crate) voters: Option<Arc<VotersFn>>,
+    /// The sizes that a seed draws from. If there are none, the lab draws the size.
+    pub(crate) sizes: Vec<u32>,
+    faults: &'static [Fault],
     pub(crate) label: Option<Arc<LabelFn>>,
     /// Each setting with the values that a seed draws from. No list is empty.
     pub(crate) settings: Vec<(&'static str, Vec<u64>)>,
@@ -46,13 +61,18 @@ pub struct Cluster {
 }
 
 type BootFn = dyn Fn(&Boot) -> Guest + Send + Sync;
+type VotersFn = dyn Fn(&dyn Any) -> Vec<u64> + Send + Sync;
 type LabelFn = dyn Fn(&[u8]) -> String + Send + Sync;
+
+/// Runs without a clock do all of this to a cluster, and so does a counterexample that was shrunk to a list of actions.
+const UNTIMED: [Fault; 6] =
+    [Fault::Loss, Fault::Duplication, Fault::Delay, Fault::Partition, Fault::Crash, Fault::Pause];
 
 /// These methods describe the library under test.
 impl Cluster {
     /// Tests a replicated log. `boot` starts one life of one node.
     pub fn log<L: Log>(name: &'static str, boot: impl Fn(&Boot) -> L + Send + Sync + 'static) -> Cluster {
-        Cluster::new(name, Kind::Log, Arc::new(move |it: &Boot| Guest::Log(Box::new(boot(it)))))
+        Cluster::new::<L>(name, Kind::Log, Arc::new(move |it: &Boot| Guest::Log(Box::new(boot(it)))))
     }
 
     /// Tests a membership protocol. `boot` starts one life of one node.
@@ -60,7 +80,11 @@ impl Cluster {
         name: &'static str,
         boot: impl Fn(&Boot) -> L + Send + Sync + 'static,
     ) -> Cluster {
-        Cluster::new(name, Kind::Membership, Arc::new(move |it: &Boot| Guest::Membership(Box::new(boot(it)))))
+        Cluster::new::<L>(
+            name,
+            Kind::Membership,
+            Arc::new(move |it: &Boot| Guest::Membership(Box::new(boot(it)))),
+        )
     }
 
     /// Tests a replicated data type. `boot` starts one life of one replica.
@@ -68,14 +92,25 @@ impl Cluster {
         name: &'static str,
         boot: impl Fn(&Boot) -> L + Send + Sync + 'static,
     ) -> Cluster {
-        Cluster::new(name, Kind::DataType, Arc::new(move |it: &Boot| Guest::DataType(Box::new(boot(it)))))
+        Cluster::new::<L>(
+            name,
+            Kind::DataType,
+            Arc::new(move |it: &Boot| Guest::DataType(Box::new(boot(it)))),
+        )
     }
 
-    fn new(name: &'static str, kind: Kind, boot: Arc<BootFn>) -> Cluster {
+    pub(crate) fn new<L: Any>(name: &'static str, kind: Kind, boot: Arc<BootFn>) -> Cluster {
         Cluster {
             name,
             kind,
             boot,
+            adapter: (TypeId::of::<L>(), type_name::<L>()),
+            clients: None,
+            invariants: OwnInvariants::default(),
+            properties: checks::properties(kind),
+            voters: None,
+            sizes: Vec::new(),
+            faults: AnyLibrary::FAULTS,
             label: None,
             settings: vec![(BATCH_INPUTS, vec![0, 1]), (TCP, vec![0])],
             chores: Vec::new(),
@@ -99,16 +134,46 @@ impl Cluster {
     pub fn setting(mut self, name: &'static str, values: impl IntoIterator<Item = u64>) -> Cluster {
         let values: Vec<u64> = values.into_iter().collect();
         assert!(!values.is_empty(), "the setting {name:?} has no value to draw: give at least one");
-        assert!(
-            name != NODES,
-            "each seed draws 3 to 7 nodes, and a test cannot choose. The program can: `cargo run --features program -- sweep library --set nodes=5`"
-        );
+        assert!(name != NODES, "the size of the cluster is no setting: choose it with `.nodes([3, 5])`");
         assert!(name != SEED, "Synod draws {name:?} itself: give this setting another name");
         match self.settings.iter_mut().find(|(known, _)| *known == name) {
             Some((_, before)) => *before = values,
             None => self.settings.push((name, values)),
         }
         self
+    }
+
+    /// Lets each seed draw the size of its cluster from these, and not from 3 to 7. A counterexample then keeps its size.
+    ///
+    /// # Panics
+    /// There is no size, or one that is not from 1 to 31.
+    #[track_caller]
+    pub fn nodes(self, sizes: impl IntoIterator<Item = u32>) -> Cluster {
+        let sizes: Vec<u32> = sizes.into_iter().take(1_000).collect();
+        let fits = !sizes.is_empty() && sizes.iter().all(|size| (1..=31).contains(size));
+        assert!(fits, "give at least one size of the cluster, each from 1 to 31");
+        Cluster { sizes, ..self }
+    }
+
+    /// Injects only these classes of faults. Each seed draws some of them. Without any of `Loss`, `Duplication`, `Delay`, `Partition`,
+    /// `Crash` and `Pause`, a seed leaves out its two runs without a clock, and a counterexample keeps its times.
+    ///
+    /// # Panics
+    /// `Fault::Wipe` is among them.
+    #[track_caller]
+    pub fn faults(self, faults: impl IntoIterator<Item = Fault>) -> Cluster {
+        let faults: Vec<Fault> = faults.into_iter().collect();
+        assert!(
+            !faults.contains(&Fault::Wipe),
+            "Synod cannot replace a library's disks: leave `Fault::Wipe` out"
+        );
+        Cluster { faults: faults.leak(), ..self }
+    }
+
+    /// Leaves these classes out of the [`faults`](Cluster::faults).
+    pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Cluster {
+        let (all, left_out) = (self.faults, Vec::from_iter(faults));
+        self.faults(all.iter().copied().filter(|fault| !left_out.contains(fault)))
     }
 
     /// Calls [`Library::chore`](crate::Library::chore) with this name, about once a second at each node. A chore is also a setting,
@@ -155,8 +220,8 @@ impl Cluster {
         Cluster { label: Some(Arc::new(label)), ..self }
     }
 
-    /// Lets a leader answer [reads](Log::read) that no majority of all nodes has confirmed, as one with a lease or with fewer voters
-    /// does. Linearizability is still checked.
+    /// Lets a leader answer [reads](Log::read) that no majority has confirmed, as one with a lease does.
+    /// Linearizability is still checked.
     pub fn without_confirmed_reads(self) -> Cluster {
         Cluster { confirms_reads: false, ..self }
     }
@@ -206,6 +271,7 @@ impl Cluster {
             None => Test::this(),
         };
         let sweep = Sweep::of::<AnyLibrary>(test)
+            .with_subject(Box::leak(Box::new(self.subject())))
             .keep_going(self.keeps_going)
             .shrinking_for(self.shrinks_for)
             .looking_every(self.hangs_after / 60)
@@ -239,12 +305,26 @@ impl Cluster {
     /// The process has called this before. A program holds one library.
     #[track_caller]
     pub fn entry(self) -> Entry {
-        let about = self.name;
+        let (about, subject) = (self.name, self.subject());
         assert!(
             OF_THE_PROGRAM.set(Arc::new(self)).is_ok(),
             "a program holds one library: give {about} its own"
         );
-        Entry { about, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
+        Entry { about, subject, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
+    }
+
+    fn subject(&self) -> Subject {
+        const USUAL: Subject = Subject::of::<AnyLibrary>();
+        let least_nodes = self.sizes.iter().copied().min().unwrap_or(USUAL.least_nodes);
+        let subject = Subject { faults: self.faults, least_nodes, ..USUAL };
+        if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
+            return subject;
+        }
+        let shrink_run = |config: &_, node: &_| {
+            let violation = (USUAL.run)(config, node).ok().and_then(|ended| ended.violation);
+            violation.map_or(Shrunk::Holds, Shrunk::NeedsTimes)
+        };
+        Subject { moves: |_| None, shrink_moves: |_| None, shrink_run, ..subject }
     }
 }
 

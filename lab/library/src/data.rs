@@ -121,6 +121,14 @@ pub(crate) enum Request {
     Store(Command),
     Members,
     Edit(u64),
+    /// The JSON of a request to a [`Service`](crate::Service).
+    Own(String),
+}
+
+impl From<Command> for Request {
+    fn from(command: Command) -> Request {
+        Request::Store(command)
+    }
 }
 
 impl fmt::Debug for Request {
@@ -129,6 +137,7 @@ impl fmt::Debug for Request {
             Request::Store(command) => write!(f, "{command}"),
             Request::Members => f.write_str("members"),
             Request::Edit(draw) => write!(f, "edit {draw}"),
+            Request::Own(json) => f.write_str(json),
         }
     }
 }
@@ -137,7 +146,7 @@ impl fmt::Debug for Request {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Response {
     Store(Output),
-    /// The members, or the value after an edit.
+    /// The members, the value after an edit, or the JSON of a service's reply.
     Shows(String),
     /// An edit left the value as it was, which does not count as progress.
     Unchanged,
@@ -173,6 +182,7 @@ pub(crate) enum Event {
         state: u64,
     },
     Leads,
+    LeadsTerm(u64),
     Resigns,
     /// The members or the value changed to this.
     Shows(String),
@@ -185,7 +195,7 @@ impl protocol::Event for Event {
         match self {
             Event::Applied { .. } => "applied",
             Event::Restored { .. } => "restored",
-            Event::Leads => "leads",
+            Event::Leads | Event::LeadsTerm(_) => "leads",
             Event::Resigns => "resigns",
             Event::Shows(_) => "shows",
             Event::Violated(_) => "violated",

@@ -1,10 +1,14 @@
 //! All that a library can do to the world outside its node.
-use std::{collections::VecDeque, fmt, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    fmt,
+    time::Duration,
+};
 
-use synod_lab_core::protocol::{Caller, Effects, NodeId, Violation, stir};
+use synod_lab_core::protocol::{Caller, ClientId, Effects, NodeId, Time, Violation, stir};
 
 use crate::{
-    Boot, Disk,
+    Boot, Call, Disk,
     data::{Bytes, Event, Message, Name, Record, Response},
     node::Hosted,
     store::Store,
@@ -22,6 +26,9 @@ pub struct Io {
     /// The effects of the current step. The node lends its list for the time of the step.
     pub(crate) out: Effects<Hosted>,
     pub(crate) store: Store,
+    /// The call of each client that waits for an answer of this node.
+    pub(crate) waiting: BTreeMap<ClientId, Caller>,
+    pub(crate) latest_call: Call,
     /// The syncs under way, oldest first, and how many are complete.
     syncs: VecDeque<Sync>,
     synced: u64,
@@ -79,6 +86,12 @@ impl Io {
         self.tick * self.ticks
     }
 
+    /// Reads the node's clock, as a lease must: unlike [`elapsed`](Io::elapsed), it goes on while the node is paused. It never goes
+    /// back within one life, and its zero differs between nodes. Faults make it drift and jump.
+    pub fn now(&mut self) -> Duration {
+        self.out.now() - Time::ZERO
+    }
+
     /// Returns a random number, which is the same whenever the run is repeated.
     pub fn random(&mut self) -> u64 {
         self.random = stir(self.random);
@@ -96,6 +109,8 @@ impl Io {
             ticks: 0,
             out,
             store: Store::default(),
+            waiting: BTreeMap::new(),
+            latest_call: Call { client: 0, number: 0 },
             syncs: VecDeque::new(),
             synced: 0,
             cloned: boot.disk.take_syncing(drop),
@@ -107,11 +122,7 @@ impl Io {
 
     #[track_caller]
     fn message(&mut self, to: u64, kind: &'static str, bytes: &[u8]) -> (NodeId, Message) {
-        let nodes = self.nodes;
-        assert!(
-            (1..=nodes).contains(&to),
-            "the adapter sends {kind} to node {to}, and nodes are numbered 1 to {nodes}"
-        );
+        let to = self.node(to, kind);
         self.sent = (self.sent.0 + 1, self.sent.1 + bytes.len());
         let (messages, size) = self.sent;
         assert!(
@@ -119,7 +130,7 @@ impl Io {
             "the library floods the network: {messages} messages with {size} bytes between two ticks, the last one {kind}"
         );
         self.persist();
-        (NodeId(to as u32), Message::Library { kind: Name(kind), bytes: Bytes(bytes.into()) })
+        (to, Message::Library { kind: Name(kind), bytes: Bytes(bytes.into()) })
     }
 
     pub(crate) fn count_tick(&mut self) {
@@ -155,7 +166,7 @@ impl Io {
         None
     }
 
-    pub(crate) fn reply(&mut self, to: Caller, response: Response) {
+    pub(crate) fn answer(&mut self, to: Caller, response: Response) {
         self.persist();
         self.out.reply(to, response);
     }

@@ -4,7 +4,8 @@
 //!
 //! | trait | test | what is checked |
 //! |---|---|---|
-//! | [`Log`] | [`Cluster::log`] | agreement, linearizability of a key–value store on the log, confirmed reads, a decided index that never falls, progress |
+//! | [`Log`] | [`Cluster::log`] | agreement, election safety, linearizability of a key–value store on the log, confirmed reads, a decided index that never falls, progress |
+//! | [`Service`] | [`Cluster::service`] | linearizability of your own requests by your own [`Model`], election safety, progress |
 //! | [`Membership`] | [`Cluster::membership`] | every node comes to see the live nodes, and no others |
 //! | [`DataType`] | [`Cluster::data_type`] | edits show, all replicas converge, and with a [`version`](DataType::version), acknowledged edits survive |
 //!
@@ -41,6 +42,8 @@ mod io;
 mod disk;
 mod settings;
 mod cluster;
+mod service;
+mod invariants;
 
 // These modules make a `Node` of the adapter, and check it.
 mod data;
@@ -54,4 +57,7 @@ pub use cluster::Cluster;
 pub use disk::Disk;
 pub use io::Io;
 pub use library::{DataType, Library, Log, Membership};
+pub use service::{Call, Service};
 pub use settings::Boot;
+pub use synod_lab_core::Fault;
+pub use synod_linearizability::Model;

@@ -1,7 +1,7 @@
 //! The traits that an adapter implements.
-use std::collections::BTreeMap;
+use std::{any::Any, collections::BTreeMap};
 
-use crate::Io;
+use crate::{Io, service::AnyService};
 
 /// One life of one node of a sans-IO library. Nodes are numbered from 1.
 ///
@@ -34,7 +34,8 @@ pub trait Library: Send + 'static {
 /// A replicated log. The adapter passes decided entries to [`Io::apply`], and Synod runs a key–value store with sessions on them.
 #[allow(unused_variables, reason = "the documentation shows the names")]
 pub trait Log: Library {
-    /// Asks the library to replicate an entry, which is never empty. The library may drop it, because clients try again.
+    /// Asks the library to replicate an entry, which is never empty. The library may drop it, because clients try again, or
+    /// [redirect](Io::redirect) its client.
     fn propose(&mut self, entry: Vec<u8>, io: &mut Io);
 
     /// Begins a read that bypasses the log, and that the adapter ends with [`Io::may_read`]. If this returns `false`, the read is
@@ -46,6 +47,11 @@ pub trait Log: Library {
     /// Says whether this node believes that it leads. Faults prefer leaders, and reads of a leader must be confirmed by a majority.
     fn leads(&self) -> bool {
         false
+    }
+
+    /// Returns the node's term, view or ballot. With it, Synod checks Election Safety: no two nodes ever [lead](Log::leads) one term.
+    fn term(&self) -> Option<u64> {
+        None
     }
 
     /// Returns the library's decided (or commit) index, which must not fall within one life.
@@ -81,15 +87,25 @@ pub trait DataType: Library {
 
 /// A running library, by what it offers to clients.
 pub(crate) enum Guest {
-    Log(Box<dyn Log>),
-    Membership(Box<dyn Membership>),
-    DataType(Box<dyn DataType>),
+    Log(Box<dyn AnyLog>),
+    Service(Box<dyn AnyService>),
+    Membership(Box<dyn AnyMembership>),
+    DataType(Box<dyn AnyDataType>),
 }
+
+// These traits let a test's invariants get the adapter's own type back.
+pub(crate) trait AnyLog: Log + Any {}
+impl<L: Log> AnyLog for L {}
+pub(crate) trait AnyMembership: Membership + Any {}
+impl<L: Membership> AnyMembership for L {}
+pub(crate) trait AnyDataType: DataType + Any {}
+impl<L: DataType> AnyDataType for L {}
 
 /// The variants of [`Guest`], for the time before a node boots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Log,
+    Service,
     Membership,
     DataType,
 }
@@ -98,8 +114,27 @@ impl Guest {
     pub(crate) fn library(&mut self) -> &mut dyn Library {
         match self {
             Guest::Log(log) => &mut **log,
+            Guest::Service(service) => &mut **service,
             Guest::Membership(membership) => &mut **membership,
             Guest::DataType(data_type) => &mut **data_type,
+        }
+    }
+
+    pub(crate) fn adapter(&self) -> &dyn Any {
+        match self {
+            Guest::Log(log) => &**log,
+            Guest::Service(service) => &**service,
+            Guest::Membership(membership) => &**membership,
+            Guest::DataType(data_type) => &**data_type,
+        }
+    }
+
+    /// Says whether the node leads, and in which term it is.
+    pub(crate) fn leadership(&self) -> (bool, Option<u64>) {
+        match self {
+            Guest::Log(log) => (log.leads(), log.term()),
+            Guest::Service(service) => service.leadership(),
+            Guest::Membership(_) | Guest::DataType(_) => (false, None),
         }
     }
 }

@@ -35,13 +35,16 @@ pub(crate) struct Hosted {
     pub(crate) awaits_check: AtomicBool,
     /// The check of a data type keeps the acknowledged edits of all nodes here. No step depends on them.
     pub(crate) acknowledged: Mutex<Acknowledged>,
-    /// The mutex makes the node `Sync`, and is never locked.
-    running: Option<Mutex<Running>>,
+    /// The mutex makes the node `Sync`. Only a test's own invariants lock it.
+    pub(crate) running: Option<Mutex<Running>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Observed {
     pub(crate) nodes: u64,
+    pub(crate) voters: Vec<u64>,
+    /// The term that the node leads, if it can tell.
+    led_term: Option<u64>,
     pub(crate) view: View,
     /// The [version](crate::DataType::version) of a data type.
     pub(crate) version: BTreeMap<u64, u64>,
@@ -52,8 +55,8 @@ pub(crate) struct Observed {
     pub(crate) idle: Duration,
 }
 
-struct Running {
-    guest: Guest,
+pub(crate) struct Running {
+    pub(crate) guest: Guest,
     io: Io,
     cluster: Arc<Cluster>,
     batches_inputs: bool,
@@ -94,12 +97,17 @@ impl Node for Hosted {
         }
         guest.library().flush(&mut io);
         io.persist();
+        let (view, led_term) = (view(&guest, &io), note_led_term(None, &guest, &mut io));
         *out = mem::take(&mut io.out);
-        let view = view(&guest, &io);
         let batches_inputs = settings.get(BATCH_INPUTS) != 0;
         Hosted {
             observed: Observed {
                 nodes,
+                voters: cluster
+                    .voters
+                    .as_ref()
+                    .map_or_else(|| (1..=nodes).collect(), |of| of(guest.adapter())),
+                led_term,
                 view,
                 version: version(&guest),
                 decided: 0,
@@ -159,10 +167,12 @@ impl Node for Hosted {
     fn on_request(&mut self, from: Caller, request: &Request, out: &mut Effects<Self>) {
         self.step(out, &mut |Running { guest, io, cluster, idle_edits, .. }, observed| {
             observed.idle = Duration::ZERO;
+            io.note_call(from);
             match (guest, request, &observed.view) {
                 (Guest::Log(log), Request::Store(command), _) => io.ask(&mut **log, from, command),
+                (Guest::Service(service), Request::Own(json), _) => service.call_with(json, io),
                 (_, Request::Members, View::Membership { members }) => {
-                    io.reply(from, Response::Shows(names(members)));
+                    io.answer(from, Response::Shows(names(members)));
                 }
                 (Guest::DataType(replica), Request::Edit(draw), View::DataType { value: before }) => {
                     replica.edit(*draw, io);
@@ -183,7 +193,7 @@ impl Node for Hosted {
                         cluster.has_tracked_an_edit.store(true, Relaxed);
                         Response::Edited { value, node: io.id, raised }
                     };
-                    io.reply(from, response);
+                    io.answer(from, response);
                 }
                 // Only an edited replay file asks a library for what it does not offer.
                 _ => {}
@@ -217,13 +227,19 @@ impl Hosted {
         let running = running.get_mut().unwrap_or_else(PoisonError::into_inner);
         mem::swap(out, &mut running.io.out);
         let flush = input(running, &mut self.observed);
-        let Running { guest, io, batches_inputs, is_flush_due, .. } = running;
+        let Running { guest, io, cluster, batches_inputs, is_flush_due, .. } = running;
         if flush == Flush::Now || !*batches_inputs {
             guest.library().flush(io);
         } else if !mem::replace(is_flush_due, true) {
             io.out.set_timer(Timer::Flush, FLUSH);
         }
         io.persist();
+        if let Some(voters) = cluster.voters.as_ref().map(|of| of(guest.adapter()))
+            && voters != self.observed.voters
+        {
+            io.note_new_voters();
+            self.observed.voters = voters;
+        }
         self.observed.update(guest, io);
         mem::swap(out, &mut io.out);
     }
@@ -238,8 +254,9 @@ impl Observed {
         let led = self.leads();
         let before = mem::replace(&mut self.view, view(guest, io));
         self.version = version(guest);
+        self.led_term = note_led_term(self.led_term, guest, io);
         match &self.view {
-            View::Log { .. } if led != self.leads() => {
+            View::Log { .. } if led != self.leads() && self.led_term.is_none() => {
                 io.note(if led { Event::Resigns } else { Event::Leads })
             }
             View::Membership { members } if before != self.view => io.note(Event::Shows(names(members))),
@@ -257,11 +274,21 @@ impl Observed {
     }
 }
 
+/// Returns the term that the node leads, and reports it if it is new.
+fn note_led_term(before: Option<u64>, guest: &Guest, io: &mut Io) -> Option<u64> {
+    let (true, Some(term)) = guest.leadership() else { return None };
+    if before != Some(term) {
+        io.note(Event::LeadsTerm(term));
+    }
+    Some(term)
+}
+
 fn view(guest: &Guest, io: &Io) -> View {
     match guest {
-        Guest::Log(log) => {
-            View::Log { role: if log.leads() { Role::Leader } else { Role::Follower }, applied: io.applied() }
-        }
+        Guest::Log(_) | Guest::Service(_) => View::Log {
+            role: if guest.leadership().0 { Role::Leader } else { Role::Follower },
+            applied: io.applied(),
+        },
         Guest::Membership(membership) => {
             let mut members = membership.members();
             members.push(io.id);
@@ -276,7 +303,7 @@ fn view(guest: &Guest, io: &Io) -> View {
 fn version(guest: &Guest) -> BTreeMap<u64, u64> {
     match guest {
         Guest::DataType(replica) => replica.version(),
-        Guest::Log(_) | Guest::Membership(_) => BTreeMap::new(),
+        _ => BTreeMap::new(),
     }
 }
 

@@ -21,7 +21,7 @@ pub(crate) const TCP: &str = "tcp";
 pub struct Boot {
     /// The number of this node, from 1 to `nodes`.
     pub id: u64,
-    /// The size of the cluster, from 3 to 7 in a sweep.
+    /// The size of the cluster, from 3 to 7 unless the test [chooses](crate::Cluster::nodes).
     pub nodes: u64,
     /// How often this node has booted before, as far as its disk knows. It serves as an incarnation number.
     pub life: u64,

@@ -6,14 +6,17 @@ use synod_lab_core::{
     ConfirmedReads, DataType, Disagreement, Draws, Fault, Invariants, Promise, Simulated,
     film::{Captions, Described, Look},
     key_value,
+    load::{Load, Words},
+    promise::Judged,
     protocol::{Algorithm, ClientId, Message as _, NodeId, Note, Quorum, StateMachine, note},
+    simulator::KnobError,
 };
 use synod_telemetry::Narrator;
 
 use crate::{
     checks::{self, Agreement, LiveMembers},
     cluster::current,
-    data::{Event, Message, Request, Response},
+    data::{Event, Message, Request, Response, Timer},
     edits::{self, Edits},
     library::Kind,
     node::Hosted,
@@ -59,13 +62,35 @@ impl Algorithm for AnyLibrary {
 
 impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
+    const TICK_AND_FLUSH: Option<[Timer; 2]> = Some([Timer::Tick, Timer::Flush]);
 
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
         settings(nodes, draws.below(1_000_000), |values| values[draws.below(values.len() as u64) as usize])
     }
 
+    fn drawn_load(_: u32, draws: &mut Draws) -> Words {
+        let cluster = current();
+        let mut words = if cluster.kind == Kind::Log { key_value::drawn(draws) } else { Words::new() };
+        words.extend(draws.pick(&cluster.sizes).map(|size| ("cluster.nodes".to_owned(), size.to_string())));
+        words
+    }
+
+    fn load(words: &Words) -> Result<Load<Hosted>, KnobError> {
+        match (current().kind, words.keys().next()) {
+            (_, None) => Ok(Load::new(Self::request)),
+            (Kind::Log, _) => key_value::read(words).map(key_value::load),
+            (_, Some(name)) => Err(KnobError::Load { name: name.clone(), known: "none" }),
+        }
+    }
+
+    fn comes_back(_: NodeId) -> bool {
+        current().voters.is_some()
+    }
+
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
-        match current().kind {
+        let cluster = current();
+        match cluster.kind {
+            Kind::Service => Request::Own(cluster.clients().request(draws.bits())),
             Kind::Log => Request::Store(key_value::command(client, nth, draws)),
             Kind::Membership => Request::Members,
             Kind::DataType => Request::Edit(draws.below(1_000_000)),
@@ -77,8 +102,17 @@ impl Simulated for AnyLibrary {
     }
 
     fn promise() -> Promise<Hosted> {
-        if current().kind != Kind::Log {
-            return Promise::nothing();
+        match current().kind {
+            Kind::Log => {}
+            Kind::Service => {
+                return Promise::own(
+                    "linearizability",
+                    "Linearizability",
+                    |calls| current().clients().judge(calls).unwrap_or_else(Judged::Broken),
+                    |call| serde_json::json!({ "client": call.client, "call": call.called, "request": call.request, "returned": call.returned }),
+                );
+            }
+            Kind::Membership | Kind::DataType => return Promise::nothing(),
         }
         Promise::<Hosted>::objects(DataType::KeyValue, |call| {
             let Request::Store(command) = &call.request else { return None };
@@ -92,25 +126,22 @@ impl Simulated for AnyLibrary {
 
     fn invariants() -> Box<dyn Invariants<Hosted>> {
         let cluster = current();
+        let own = cluster.invariants.clone();
         match cluster.kind {
-            Kind::Log => Box::new(Agreement::default()),
-            Kind::DataType => Box::new(Edits::default()),
-            Kind::Membership => Box::new(LiveMembers::new(cluster.tick)),
+            Kind::Log | Kind::Service => Box::new((Agreement::default(), own)),
+            Kind::DataType => Box::new((Edits::default(), own)),
+            Kind::Membership => Box::new((LiveMembers::new(cluster.tick), own)),
         }
     }
 
     fn properties(_: &Settings) -> &'static [&'static str] {
-        match current().kind {
-            Kind::Log => &[checks::AGREEMENT, checks::VALIDITY, checks::IN_ORDER, checks::NEVER_FALLS],
-            Kind::Membership => &[checks::LIVE_MEMBERS],
-            Kind::DataType => &[checks::EDITS_SHOW],
-        }
+        current().properties
     }
 
     fn confirmed_reads() -> Option<ConfirmedReads<Hosted>> {
         let is_read = |request: &Request| matches!(request, Request::Store(command) if synod_kv::Store::is_read_only(command));
         let majority = |node: &Hosted| {
-            let all = || (1..=node.observed.nodes as u32).map(NodeId).collect::<Vec<_>>();
+            let all = || node.observed.voters.iter().map(|id| NodeId(*id as u32)).collect::<Vec<_>>();
             node.observed.answered_as_leader.then(|| Quorum::majority_of(&all()))
         };
         let cluster = current();
@@ -119,7 +150,7 @@ impl Simulated for AnyLibrary {
 
     fn disagreement() -> Option<Disagreement<Hosted>> {
         match current().kind {
-            Kind::Log => None,
+            Kind::Log | Kind::Service => None,
             Kind::Membership => Some(checks::wrong_members),
             Kind::DataType => Some(|nodes| checks::different_values(nodes).or_else(|| edits::lost(nodes))),
         }
@@ -141,6 +172,7 @@ impl Simulated for AnyLibrary {
             Event::Applied { index, call: None, .. } => note!("applies {index}").routine(),
             Event::Restored { index, .. } => note!("restores a snapshot up to {index}").detail(),
             Event::Leads => note!("LEADS").major(),
+            Event::LeadsTerm(term) => note!("LEADS TERM {term}").major(),
             Event::Resigns => note!("no longer leads").detail(),
             Event::Shows(text) => note!("has {text}"),
             Event::Violated(violation) => Note::fact(violation.story.clone()).major(),

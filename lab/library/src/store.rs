@@ -6,7 +6,7 @@ use synod_kv::Command;
 use synod_lab_core::protocol::{Caller, ClientId, Replicated, Seen, StateMachine};
 
 use crate::{
-    Io, Log,
+    Call, Io, Log,
     checks::{IN_ORDER, VALIDITY},
     data::{Event, Response, digest},
 };
@@ -15,8 +15,6 @@ use crate::{
 pub(crate) struct Store {
     state: State,
     applied: u64,
-    /// The call of each client that this node has proposed.
-    proposed: BTreeMap<ClientId, Caller>,
     /// The read of each client that bypasses the log.
     reads: BTreeMap<ClientId, Read>,
     tickets: u64,
@@ -111,16 +109,15 @@ impl Io {
             self.violate(VALIDITY, format_args!("applies an entry that no client proposed: \"{start}\""));
             return None;
         };
-        let Store { state, proposed, .. } = &mut self.store;
+        let state = &mut self.store.state;
         if state.values.seen(client, number) == Seen::Never {
             state.history = digest(&(state.history, client, number, &command));
         }
         let output = state.values.apply(client, number, &command);
-        if let (Some(output), Some(&caller)) = (output, proposed.get(&client))
-            && caller.number == number
+        if let Some(output) = output
+            && let Some(caller) = self.take_waiting(Call { client: client.0, number })
         {
-            proposed.remove(&client);
-            self.reply(caller, Response::Store(output));
+            self.answer(caller, Response::Store(output));
         }
         Some((client, number))
     }
@@ -140,8 +137,12 @@ impl Io {
             }
             self.store.reads.remove(&client);
         }
-        self.store.proposed.insert(client, caller);
         log.propose(serde_json::to_vec(&(client, number, command)).expect("a call is plain data"), self);
+    }
+
+    /// Exempts the open reads from Confirmed Reads, because it is unknown which voters confirmed them.
+    pub(crate) fn note_new_voters(&mut self) {
+        self.store.reads.values_mut().for_each(|read| read.began_as_leader = false);
     }
 
     /// Answers the reads whose index is applied. Says whether there were any, and the node began them all as the leader.
@@ -155,7 +156,7 @@ impl Io {
         let as_leader = !due.is_empty() && due.iter().all(|(_, read)| read.began_as_leader);
         for (_, read) in due {
             let output = self.store.state.values.state_machine().query(&read.command);
-            self.reply(read.caller, Response::Store(output));
+            self.answer(read.caller, Response::Store(output));
         }
         as_leader
     }

@@ -16,6 +16,9 @@ pub(super) struct Timer {
     pub(super) kind: u64,
 }
 
+/// Where a schedule fires a timeout, a node that counts ticks gets up to so many, until it sends something.
+const MAX_TICKS: usize = 40;
+
 /// An action that cannot happen is skipped.
 pub(super) trait Cluster {
     fn ids(&self) -> Vec<NodeId>;
@@ -73,7 +76,24 @@ impl<'a, N: Node, O: Observer<N>> Recording<'a, N, O> {
     }
 
     fn act(&mut self, action: Action<N>) -> bool {
-        self.world.act_into(action, &mut self.done)
+        let Some([_, flush]) = self.world.tick_and_flush else {
+            return self.world.act_into(action, &mut self.done);
+        };
+        let node = action.nodes().last();
+        let happens = self.world.act_into(action, &mut self.done);
+        // Most inputs are flushed at once, or a schedule would get nothing done. The others are flushed with a later one.
+        if let Some(node) = node.filter(|_| !digest(&self.world.steps()).is_multiple_of(8)) {
+            self.world.act_into(Action::Fire { node, timer: flush }, &mut self.done);
+        }
+        happens
+    }
+
+    /// Fires a timer. Says whether it was a tick that made the node send nothing, so that the node's own timeout is still ahead.
+    fn is_idle_after(&mut self, node: NodeId, timer: N::Timer) -> bool {
+        let (ticket, timers) = (self.world.flights().next_ticket(), self.world.tick_and_flush);
+        let is_silent =
+            self.act(Action::Fire { node, timer }) && ticket == self.world.flights().next_ticket();
+        is_silent && timers.is_some_and(|timers| timers.contains(&timer))
     }
 }
 
@@ -147,15 +167,16 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
         for (place, timer) in self.world.armed_at(node).into_iter().enumerate() {
             if chosen(described(place, &timer)) {
-                self.act(Action::Fire { node, timer });
+                (0..MAX_TICKS).all(|_| self.is_idle_after(node, timer));
             }
         }
     }
 
     fn fire_next(&mut self, group: &[NodeId]) {
-        if let Some((_, node, timer)) = self.world.due_first(&|id| group.contains(&id), true) {
-            self.act(Action::Fire { node, timer });
-        }
+        (0..MAX_TICKS * group.len()).all(|_| {
+            let due = self.world.due_first(&|id| group.contains(&id), true);
+            due.is_some_and(|(_, node, timer)| self.is_idle_after(node, timer))
+        });
     }
 
     fn ask(&mut self, client: ClientId, via: NodeId, draws: &mut Draws) {

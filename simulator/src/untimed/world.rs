@@ -43,6 +43,9 @@ pub struct World<N: Node, O> {
     pub(super) chance: Chance,
     /// The places of the liars, as bits.
     liars: u32,
+    /// The timers of nodes that count ticks, and flush their inputs a little later. Only the drawn schedules read this.
+    #[doc(hidden)]
+    pub tick_and_flush: Option<[N::Timer; 2]>,
 }
 
 /// What the world keeps for a node and hides from it.
@@ -147,6 +150,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             effects: Effects::default(),
             chance,
             liars: liars.bits(),
+            tick_and_flush: None,
         };
         world.effects.set_liars(liars);
         for sentence in liars.sentences() {

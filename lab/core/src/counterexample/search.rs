@@ -13,6 +13,7 @@ use synod_telemetry::trace_file::{Reader, TraceFileError};
 use super::{Counterexample, Course, actions, lies::with_fewer_lies};
 pub use crate::data::{Effort, Found, Shrunk};
 use crate::{
+    draw::chooses_size,
     liars,
     simulated::{Simulated, to_json},
     subject::{Subject, run, typed},
@@ -152,9 +153,7 @@ fn by_deviations(subject: &Subject, config: &Config, node: &Json, violation: &Vi
             Err(_) => (None, 0),
         }
     };
-    let smaller = |config: &Config| {
-        (config.nodes > subject.least_nodes && config.liars.is_empty()).then(|| smaller(subject, config))
-    };
+    let smaller = |config: &Config| may_shrink(subject, config).then(|| smaller(subject, config));
     let keyed::Minimised { config, before, tries, is_cut_short } =
         keyed::minimise(described, TIMED_PATIENCE, smaller, |config| {
             let (same, steps) = fails(config);
@@ -169,6 +168,12 @@ fn found(config: Config, node: Json, violation: Violation, before: Option<usize>
     let (seed, nodes) = (Some(config.seed), config.nodes);
     let course = Course::Timed(Box::new(config));
     Found { counterexample: Counterexample { seed, nodes, node, violation, course }, before, effort }
+}
+
+fn may_shrink(subject: &Subject, config: &Config) -> bool {
+    config.nodes > subject.least_nodes
+        && config.liars.is_empty()
+        && !chooses_size(subject.drawn_load, config.nodes)
 }
 
 fn smaller(subject: &Subject, config: &Config) -> Config {
@@ -217,7 +222,7 @@ fn plainer(subject: &Subject, config: &Config) -> Vec<Config> {
     with(&|config| config.clients = (config.clients / 2).max(1));
     with(&|config| config.safety /= 2);
     with(&|config| {
-        if config.nodes > subject.least_nodes.max(3) && config.liars.is_empty() {
+        if config.nodes > 3 && may_shrink(subject, config) {
             *config = smaller(subject, config);
         }
     });

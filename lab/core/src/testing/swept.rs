@@ -68,6 +68,12 @@ impl Sweep {
         }
     }
 
+    /// Replaces the algorithm's subject, for one whose faults and sizes are known only at run time.
+    #[must_use]
+    pub fn with_subject(self, subject: &'static Subject) -> Sweep {
+        Sweep { subject, ..self }
+    }
+
     /// Looks so often whether the runs go on: it takes sixty looks to see that one does not.
     #[must_use]
     pub fn looking_every(self, look: Duration) -> Sweep {

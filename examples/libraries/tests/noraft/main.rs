@@ -1,0 +1,32 @@
+//! noraft under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it without Synod.
+use synod::library::Cluster;
+
+mod adapter;
+mod alone;
+#[path = "../expected/mod.rs"]
+mod expected;
+
+use adapter::{Node, Wire};
+
+fn noraft() -> Cluster {
+    Cluster::log("noraft", adapter::boot).setting("batch_inputs", [0]).label(|bytes| match postcard::from_bytes::<(u64, Wire)>(bytes).unwrap() {
+        (term, Wire::Append { after, entries, commit }) => format!("t{term} after {after:?} +{} c{commit}", entries.len()),
+        (term, Wire::Vote(last) | Wire::Appended(last)) => format!("t{term} {last:?}"),
+        (term, Wire::Voted(is_granted)) => format!("t{term} {is_granted}"),
+    })
+}
+
+#[test]
+fn holds_if_each_input_is_flushed() {
+    noraft().sweep(0..300);
+}
+
+#[test]
+fn holds_while_the_voters_change() {
+    noraft().chore("reconfigure").voters(|node: &Node| adapter::numbers(&node.raft.config().voters)).sweep(0..300);
+}
+
+#[test]
+fn a_pending_write_loses_its_anchor() {
+    expected::finds(noraft().setting("batch_inputs", [1]), 0..3000, "self.contains(entries.prev_position)");
+}
