@@ -68,6 +68,7 @@ mod search;
 pub(crate) mod removal;
 mod rounds;
 mod consequences;
+mod timeouts;
 
 mod polish;
 pub use polish::named_by_age;

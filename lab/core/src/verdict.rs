@@ -288,6 +288,10 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
         A::ASKS_IN_ORDER
     }
 
+    fn tick_and_flush(&self) -> Option<[<A::Node as Node>::Timer; 2]> {
+        A::TICK_AND_FLUSH
+    }
+
     /// The rule is that of the timed simulator: one disk at a time, while all other nodes are up and have joined.
     fn may_wipe(&self, nodes: Nodes<'_, A::Node>, size: u32, node: NodeId) -> bool {
         let whole = nodes.iter().filter(|(id, other)| *id != node && A::is_whole(other));

@@ -1,7 +1,9 @@
 //! Describes the hosted node to the lab: its workloads, its checks and its words.
 //!
 //! The members of [`Simulated`] take no `self`, so they ask for the cluster that the thread is [testing](current).
-use synod_kv::operation;
+use std::sync::LazyLock;
+
+use synod_kv::{Skew, Values, Workload, operation};
 use synod_lab_core::{
     ConfirmedReads, DataType, Disagreement, Draws, Fault, Invariants, Promise, Simulated,
     film::{Captions, Described, Look},
@@ -24,6 +26,9 @@ use crate::{
 };
 
 pub(crate) struct AnyLibrary;
+
+/// A run in large moves has only a dozen calls, so a stale read shows only if they share their key. Other runs draw their load.
+static ONE_KEY: LazyLock<Workload> = LazyLock::new(|| Workload::new(1, Skew::Uniform, 50, Values::Unique));
 
 /// Returns the settings for so many nodes, with the value that `pick` takes from each list.
 fn settings(nodes: u32, seed: u64, mut pick: impl FnMut(&[u64]) -> u64) -> Settings {
@@ -77,8 +82,8 @@ impl Simulated for AnyLibrary {
 
     fn load(words: &Words) -> Result<Load<Hosted>, KnobError> {
         match (current().kind, words.keys().next()) {
-            (_, None) => Ok(Load::new(Self::request)),
             (Kind::Log, _) => key_value::read(words).map(key_value::load),
+            (_, None) => Ok(Load::new(Self::request)),
             (_, Some(name)) => Err(KnobError::Load { name: name.clone(), known: "none" }),
         }
     }
@@ -91,7 +96,7 @@ impl Simulated for AnyLibrary {
         let cluster = current();
         match cluster.kind {
             Kind::Service => Request::Own(cluster.clients().request(draws.bits())),
-            Kind::Log => Request::Store(key_value::command(client, nth, draws)),
+            Kind::Log => Request::Store(ONE_KEY.command(client, nth, || draws.bits())),
             Kind::Membership => Request::Members,
             Kind::DataType => Request::Edit(draws.below(1_000_000)),
         }

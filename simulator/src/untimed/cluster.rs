@@ -4,6 +4,7 @@ use std::mem;
 use synod_protocol::{ClientId, Node, NodeId, Observer};
 
 use super::flights::{Link, digest};
+use super::timeouts::MAX_TICKS;
 use super::{Action, Address, LostDisks, Moves, World};
 use crate::{Draws, Repeat, repeating};
 
@@ -16,9 +17,6 @@ pub(super) struct Timer {
     pub(super) kind: u64,
 }
 
-/// Where a schedule fires a timeout, a node that counts ticks gets up to so many, until it sends something.
-const MAX_TICKS: usize = 40;
-
 /// An action that cannot happen is skipped.
 pub(super) trait Cluster {
     fn ids(&self) -> Vec<NodeId>;
@@ -29,6 +27,7 @@ pub(super) trait Cluster {
     fn has_joined(&self, node: NodeId) -> bool;
     fn may_wipe(&self, node: NodeId) -> bool;
     fn has_failed(&self) -> bool;
+    fn counts_ticks(&self) -> bool;
     fn timers(&self, node: NodeId) -> Vec<Timer>;
     fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address>;
     fn any_on_its_way(&self, draw: u64) -> Option<Address>;
@@ -36,7 +35,7 @@ pub(super) trait Cluster {
     fn newly_sent(&mut self) -> Vec<Address>;
 
     fn deliver(&mut self, address: Address);
-    /// Fires the chosen ones of the timers that are armed now, in the order in which they may fire.
+    /// Fires the chosen ones of the timers that are armed now, in the order in which they may fire. A tick fires until its node sends something.
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool);
     /// Fires the timer that is due first in the group.
     fn fire_next(&mut self, group: &[NodeId]);
@@ -136,6 +135,10 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
 
     fn has_failed(&self) -> bool {
         self.world.violation().is_some()
+    }
+
+    fn counts_ticks(&self) -> bool {
+        self.world.tick_and_flush.is_some()
     }
 
     fn timers(&self, node: NodeId) -> Vec<Timer> {

@@ -20,6 +20,12 @@ pub trait Judge<N: Node> {
         false
     }
 
+    /// The timers of nodes that count ticks, and flush their inputs a little later.
+    #[doc(hidden)]
+    fn tick_and_flush(&self) -> Option<[N::Timer; 2]> {
+        None
+    }
+
     /// How requests repeat earlier answers, if they do. In a shorter list, answers are other ones, and requests have to follow.
     fn repeats(&self) -> Option<Repeat<N>> {
         None

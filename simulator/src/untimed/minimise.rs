@@ -12,6 +12,7 @@ use super::rounds::{Part, rounds};
 use super::runner::Judged;
 use super::search::Search;
 use super::symbols::{SymbolicAction, Symbols};
+use super::timeouts::shrink_as_timeouts;
 use super::{Action, Chance, Counterexample, Judge};
 use crate::repeat::forms;
 
@@ -28,7 +29,7 @@ pub struct Minimised<N: Node> {
 }
 
 /// In lists up to this length, each pair of actions is tried too.
-const PAIRS_UP_TO: usize = 64;
+pub(super) const PAIRS_UP_TO: usize = 64;
 
 /// Minimises a list that fails: it ends in the same violation, with fewer actions, in a smaller cluster, under
 /// lower names. The same list gives the same result, to the byte.
@@ -130,6 +131,7 @@ fn shortest(
         if actions.len() <= PAIRS_UP_TO {
             search.shorten(nodes, &mut actions, &|list, trial| pairs(list, trial));
         }
+        shrink_as_timeouts(search, nodes, &mut actions);
         polish::without_crashes(search, nodes, &mut actions);
         polish::plainer(search, nodes, &mut actions);
         polish::deliver_early(search, nodes, &mut actions);

@@ -4,11 +4,15 @@ use std::cell::{OnceCell, RefCell};
 use synod_protocol::{ClientCall, Node, Nodes, Observer, PacketId, Step, Violation, What};
 
 use super::symbols::{SymbolicAction, Symbols};
+use super::timeouts::{MAX_TICKS, TIMEOUT};
 use super::{Action, Chance, Judge, World};
 use crate::DynObserver;
 
 pub(super) trait Runner {
     fn least_nodes(&self) -> u32;
+
+    /// The numbers of the two timers of nodes that count ticks, as far as the list has them.
+    fn tick_and_flush(&self) -> [Option<u32>; 2];
 
     /// Carries out those of the actions whose places are given, up to a violation. `in_history`: if there is none, what
     /// the clients saw is judged.
@@ -112,6 +116,12 @@ impl<N: Node, J: Judge<N>> Runner for Judged<'_, N, J> {
         self.judge.least_nodes()
     }
 
+    fn tick_and_flush(&self) -> [Option<u32>; 2] {
+        self.judge
+            .tick_and_flush()
+            .map_or([None; 2], |[tick, flush]| [self.symbols.timer(&tick), self.symbols.timer(&flush)])
+    }
+
     fn run(
         &self,
         nodes: u32,
@@ -125,12 +135,17 @@ impl<N: Node, J: Judge<N>> Runner for Judged<'_, N, J> {
         // The pin of the next action counts as used only if a node chooses in that action.
         let mut pin = None;
         for place in places {
-            let action = self.symbols.resolved(&actions[place as usize], world.calls());
-            let action = action.filter(|action| match action {
-                Action::Wipe { node } => self.judge.may_wipe(world.nodes(), nodes, *node),
-                _ => true,
-            });
-            let happens = action.is_some_and(|action| world.act(&action));
+            let happens = match (&actions[place as usize], self.judge.tick_and_flush()) {
+                (&Action::Fire { node, timer: TIMEOUT }, Some(timers)) => (0..MAX_TICKS).any(|_| {
+                    let ticket = world.flights().next_ticket();
+                    timers.into_iter().for_each(|timer| _ = world.act(&Action::Fire { node, timer }));
+                    world.flights().next_ticket() != ticket || world.violation().is_some()
+                }),
+                (Action::Wipe { node }, _) if !self.judge.may_wipe(world.nodes(), nodes, *node) => false,
+                (action, _) => {
+                    self.symbols.resolved(action, world.calls()).is_some_and(|action| world.act(&action))
+                }
+            };
             if let Action::Choose { .. } = actions[place as usize] {
                 pin = Some(place);
             } else if happens {

@@ -5,11 +5,12 @@ use synod::library::Cluster;
 
 /// Expects a report with these words, and prints it. The failures of earlier runs are removed, so that the sweep finds the bug anew.
 #[track_caller]
-pub fn finds(cluster: Cluster, seeds: Range<u64>, words: &str) {
+pub fn finds(cluster: Cluster, seeds: Range<u64>, words: &str) -> String {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(thread::current().name().unwrap_or("main"));
     let _ = fs::remove_dir_all(&folder);
     let cluster = cluster.keeping_failures_in(folder).shrinking_for(Duration::from_secs(15));
     let report = cluster.try_sweep(seeds).expect_err("the sweep finds nothing");
     println!("{report}");
     assert!(report.contains(words), "the sweep finds something else than {words:?}");
+    report
 }

@@ -1,7 +1,9 @@
 //! noraft keeps no commands and encodes no messages, so the adapter does both.
 use std::collections::{BTreeMap, BTreeSet};
 
-use noraft::{Action, ClusterConfig, LogEntries, LogEntry, LogIndex, LogPosition, Message, NodeId, Role, Term};
+use noraft::{
+    Action, ClusterConfig, LogEntries, LogEntry, LogIndex, LogPosition, Message, NodeId, Role, Term,
+};
 use serde::{Deserialize, Serialize};
 use synod::library::{Boot, Disk, Io, Library, Log};
 
@@ -52,9 +54,11 @@ pub fn numbers(ids: &BTreeSet<NodeId>) -> Vec<u64> {
 }
 
 pub fn boot(boot: &Boot) -> Node {
-    let config = ClusterConfig { voters: (1..=boot.nodes).map(NodeId::new).collect(), ..ClusterConfig::new() };
+    let config =
+        ClusterConfig { voters: (1..=boot.nodes).map(NodeId::new).collect(), ..ClusterConfig::new() };
     let log = noraft::Log::new(config, LogEntries::new(LogPosition::ZERO));
-    let stored = boot.disk.saved().unwrap_or(Stored { term: Term::ZERO, vote: None, log, commands: BTreeMap::new() });
+    let stored =
+        boot.disk.saved().unwrap_or(Stored { term: Term::ZERO, vote: None, log, commands: BTreeMap::new() });
     let raft = noraft::Node::restart(NodeId::new(boot.id), stored.term, stored.vote, stored.log.clone());
     Node { raft, stored, disk: boot.disk.clone(), nodes: boot.nodes, ticks_left: 0 }
 }
@@ -64,7 +68,9 @@ impl Node {
         let (kind, wire) = match message {
             Message::RequestVoteCall { last_position, .. } => ("Vote", Wire::Vote(pair(*last_position))),
             Message::RequestVoteReply { vote_granted, .. } => ("Voted", Wire::Voted(*vote_granted)),
-            Message::AppendEntriesReply { last_position, .. } => ("Appended", Wire::Appended(pair(*last_position))),
+            Message::AppendEntriesReply { last_position, .. } => {
+                ("Appended", Wire::Appended(pair(*last_position)))
+            }
             Message::AppendEntriesCall { commit_index, entries, .. } => {
                 let all = entries.iter_with_positions().map(|(at, entry)| match entry {
                     LogEntry::Term(term) => Entry::Term(term.get()),
@@ -93,8 +99,13 @@ impl Library for Node {
                     match entry {
                         Entry::Term(term) => entries.push(LogEntry::Term(Term::new(term))),
                         Entry::Voters(sets) => {
-                            let [voters, new_voters] = sets.map(|ids| ids.into_iter().map(NodeId::new).collect());
-                            entries.push(LogEntry::ClusterConfig(ClusterConfig { voters, new_voters, ..ClusterConfig::new() }));
+                            let [voters, new_voters] =
+                                sets.map(|ids| ids.into_iter().map(NodeId::new).collect());
+                            entries.push(LogEntry::ClusterConfig(ClusterConfig {
+                                voters,
+                                new_voters,
+                                ..ClusterConfig::new()
+                            }));
                         }
                         Entry::Command(command) => {
                             entries.push(LogEntry::Command);
@@ -121,21 +132,31 @@ impl Library for Node {
         while all.len() > 3 && io.random() % 3 > 0 {
             all.remove(io.random() as usize % all.len());
         }
-        self.raft.propose_config(ClusterConfig { new_voters: all.into_iter().collect(), ..self.raft.config().clone() });
+        self.raft.propose_config(ClusterConfig {
+            new_voters: all.into_iter().collect(),
+            ..self.raft.config().clone()
+        });
     }
 
     fn flush(&mut self, io: &mut Io) {
         let (mut outbound, mut is_dirty) = (Vec::new(), false);
         while let Some(action) = self.raft.actions_mut().next() {
             match action {
-                Action::SetElectionTimeout => self.ticks_left = if self.leads() { 1 } else { 3 + io.random() % 4 },
+                Action::SetElectionTimeout => {
+                    self.ticks_left = if self.leads() { 1 } else { 3 + io.random() % 4 }
+                }
                 Action::SaveCurrentTerm => (self.stored.term, is_dirty) = (self.raft.current_term(), true),
                 Action::SaveVotedFor => (self.stored.vote, is_dirty) = (self.raft.voted_for(), true),
                 Action::AppendLogEntries(entries) => {
-                    assert!(self.stored.log.append_suffix(&entries), "the stored log lacks the entry before the new ones");
+                    assert!(
+                        self.stored.log.append_suffix(&entries),
+                        "the stored log lacks the entry before the new ones"
+                    );
                     is_dirty = true;
                 }
-                Action::BroadcastMessage(message) => outbound.extend(self.raft.peers().map(|to| (to, message.clone()))),
+                Action::BroadcastMessage(message) => {
+                    outbound.extend(self.raft.peers().map(|to| (to, message.clone())))
+                }
                 Action::SendMessage(to, message) => outbound.push((to, message)),
                 Action::InstallSnapshot(_) => unreachable!("the adapter takes no snapshots"),
             }
@@ -146,7 +167,12 @@ impl Library for Node {
         }
         outbound.iter().for_each(|(to, message)| self.send(*to, message, io));
         for index in io.applied() + 1..=self.raft.commit_index().get() {
-            let term = self.raft.log().entries().get_term(LogIndex::new(index)).expect("a committed entry is in the log");
+            let term = self
+                .raft
+                .log()
+                .entries()
+                .get_term(LogIndex::new(index))
+                .expect("a committed entry is in the log");
             io.apply(index, self.stored.commands.get(&(term.get(), index)).map_or(&[], |it| it.as_bytes()));
         }
     }

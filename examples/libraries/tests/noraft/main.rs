@@ -9,10 +9,14 @@ mod expected;
 use adapter::{Node, Wire};
 
 fn noraft() -> Cluster {
-    Cluster::log("noraft", adapter::boot).setting("batch_inputs", [0]).label(|bytes| match postcard::from_bytes::<(u64, Wire)>(bytes).unwrap() {
-        (term, Wire::Append { after, entries, commit }) => format!("t{term} after {after:?} +{} c{commit}", entries.len()),
-        (term, Wire::Vote(last) | Wire::Appended(last)) => format!("t{term} {last:?}"),
-        (term, Wire::Voted(is_granted)) => format!("t{term} {is_granted}"),
+    Cluster::log("noraft", adapter::boot).setting("batch_inputs", [0]).label(|bytes| {
+        match postcard::from_bytes::<(u64, Wire)>(bytes).unwrap() {
+            (term, Wire::Append { after, entries, commit }) => {
+                format!("t{term} after {after:?} +{} c{commit}", entries.len())
+            }
+            (term, Wire::Vote(last) | Wire::Appended(last)) => format!("t{term} {last:?}"),
+            (term, Wire::Voted(is_granted)) => format!("t{term} {is_granted}"),
+        }
     })
 }
 
@@ -23,10 +27,20 @@ fn holds_if_each_input_is_flushed() {
 
 #[test]
 fn holds_while_the_voters_change() {
-    noraft().chore("reconfigure").voters(|node: &Node| adapter::numbers(&node.raft.config().voters)).sweep(0..300);
+    noraft()
+        .chore("reconfigure")
+        .voters(|node: &Node| adapter::numbers(&node.raft.config().voters))
+        .sweep(0..300);
 }
 
 #[test]
 fn a_pending_write_loses_its_anchor() {
-    expected::finds(noraft().setting("batch_inputs", [1]), 0..3000, "self.contains(entries.prev_position)");
+    let report = expected::finds(
+        noraft().setting("batch_inputs", [1]),
+        0..3000,
+        "self.contains(entries.prev_position)",
+    );
+    let actions =
+        report.split(" actions, ").next().and_then(|before| before.rsplit(' ').next()?.parse().ok());
+    assert!(actions.is_some_and(|actions: u32| actions <= 33), "it is shrunk to {actions:?} actions");
 }

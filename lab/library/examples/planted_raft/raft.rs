@@ -173,7 +173,7 @@ impl Library for Raft {
                 }
             }
             Message::Append { after, entries, commit, round } if is_current && !self.leads() => {
-                if !self.votes.is_empty() && bug == "step-down-clears-vote" {
+                if bug == "step-down-clears-vote" {
                     self.vote = 0;
                 }
                 (self.votes, self.ticks_left) = (Vec::new(), 3 + io.random() % 4);

@@ -4,6 +4,8 @@ use std::{fs, path::PathBuf, thread, time::Duration};
 use synod_lab_library::Cluster;
 
 mod logs;
+mod classics;
+mod services;
 mod members;
 mod replicas;
 mod edits;

@@ -82,7 +82,7 @@ fn a_setting_needs_a_value() {
 }
 
 #[test]
-#[should_panic(expected = "sweep library --set nodes=5")]
+#[should_panic(expected = "choose it with `.nodes([3, 5])`")]
 fn the_size_of_the_cluster_is_no_setting() {
     let _ = counter(|_, _, _| {}).setting("nodes", [5]);
 }

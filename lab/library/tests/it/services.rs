@@ -1,0 +1,65 @@
+//! A service with requests and a model of its own: node 1 adds numbers up, and the others redirect to it.
+use std::collections::BTreeMap;
+
+use synod_lab_library::{Boot, Call, Cluster, Disk, Io, Library, Model, Service};
+
+use crate::{fails, holds};
+
+struct Sum;
+
+impl Model for Sum {
+    type Op = u64;
+    type Output = u64;
+    type State = u64;
+
+    fn initial(&self) -> u64 {
+        0
+    }
+
+    fn step(&self, sum: &u64, number: &u64, output: Option<&u64>, next: &mut Vec<u64>) {
+        next.extend(Some(sum + number).filter(|sum| output.is_none_or(|output| output == sum)));
+    }
+}
+
+/// The node's number, its bug, its disk, and the sum after each call.
+struct Adder(u64, &'static str, Disk, BTreeMap<Call, u64>);
+
+impl Library for Adder {
+    fn receive(&mut self, _: u64, _: &[u8], _: &mut Io) {}
+    fn tick(&mut self, _: &mut Io) {}
+}
+
+impl Service for Adder {
+    type Request = u64;
+
+    fn call(&mut self, call: Call, number: u64, io: &mut Io) {
+        let Adder(id, bug, disk, sums) = self;
+        if *id != 1 {
+            return io.redirect(call, (*bug != "refuses").then_some(1));
+        }
+        if !sums.contains_key(&call) || *bug == "repeats" {
+            sums.insert(call, sums.values().max().unwrap_or(&0) + number);
+            disk.save(sums);
+            disk.sync();
+        }
+        match *bug {
+            "refuses" => io.redirect(call, None),
+            "replies in words" => io.reply(call, &"done"),
+            _ => io.reply(call, &sums[&call]),
+        }
+    }
+}
+
+fn cluster(bug: &'static str) -> Cluster {
+    let boot =
+        move |boot: &Boot| Adder(boot.id, bug, boot.disk.clone(), boot.disk.saved().unwrap_or_default());
+    Cluster::service("adder", boot, Sum, |draw| 1 + draw % 1000).voters(|_: &Adder| vec![1])
+}
+
+#[test]
+fn a_service_is_checked_against_its_model() {
+    holds(cluster("none"), 5);
+    fails(cluster("repeats"), "which the model allows in no order");
+    fails(cluster("replies in words"), "the reply \"done\" is no `Output` of the model");
+    fails(cluster("refuses"), "Liveness violated");
+}

@@ -1,0 +1,63 @@
+//! Two episodes with rival leaders, for nodes that count ticks.
+//!
+//! These nodes are other people's libraries. Their checks see little of their state, so a run must lead all the way to two leaders or
+//! to a stale read.
+use std::mem;
+
+use synod_protocol::majority;
+
+use super::{Schedule, without};
+
+impl Schedule<'_> {
+    /// The leader is cut off, and the others elect a new one and serve calls. Then clients call the old leader.
+    pub(super) fn depose(&mut self) {
+        let all = self.all.clone();
+        self.time_passes(&all, 4);
+        self.calls(&all, &all, 2);
+        let old = [self.node(&all, 1.0)];
+        let rest = without(&all, &old);
+        self.timeouts(&rest);
+        self.calls(&rest, &rest, 16);
+        self.calls(&old, &old, 12);
+    }
+
+    /// Two nodes time out together. A bare majority hears the first one and may restart, and only then hears the second one.
+    pub(super) fn split_vote(&mut self) {
+        let all = self.all.clone();
+        self.time_passes(&all, 4);
+        let mut nodes = without(&all, &self.cluster.favourites());
+        self.draws.shuffle(&mut nodes);
+        let [first, second, ..] = nodes[..] else { return };
+        self.sent.clear();
+        self.cluster.fire(second, &|_| true);
+        self.collect();
+        // With pre-votes, the election begins one round trip later.
+        let rounds = self.one_of(&[1, 1, 2]);
+        (2..2 * rounds).for_each(|_| self.hop(&all));
+        let late = mem::take(&mut self.sent);
+
+        let mut voters = without(&all, &[first, second]);
+        self.draws.shuffle(&mut voters);
+        voters.truncate(majority(all.len()) - 1);
+        let group = [&voters[..], &[first]].concat();
+        self.cluster.fire(first, &|_| true);
+        self.collect();
+        (0..2 * rounds).for_each(|_| self.hop(&group));
+        if self.draws.chance(0.5) {
+            // The winner's first messages are lost, and its next ones arrive.
+            self.sent.clear();
+            self.cluster.fire(first, &|_| true);
+            self.collect();
+            self.hop(&group);
+        }
+        for voter in voters {
+            if self.draws.chance(0.6) {
+                self.restart(voter, false);
+            }
+        }
+        self.sent = late;
+        let rest = without(&all, &[first]);
+        self.exchange(&rest);
+        self.calls(&[second], &rest, 2);
+    }
+}
