@@ -90,7 +90,8 @@ fn judged<A: Simulated>(judge: &Judge<A>, seed: u64, schedule: &Schedule<'_, A::
     let watch = RefCell::new(judge.watch());
     let observer: DynObserver<'_, A::Node> = &watch;
     let mut world = judge.world(judge.nodes, observer, Chance::seeded(seed));
-    world.tick_and_flush = A::TICK_AND_FLUSH;
+    // Some bugs need timeouts that have only partly passed, so one run in four fires single ticks.
+    world.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| seed % 4 != 2);
     let mut actions = schedule(&mut world);
     let violation = judge.end(&mut world).or_else(|| {
         if judge.liars.identities().len() as u32 > A::byzantine(judge.nodes).tolerated {

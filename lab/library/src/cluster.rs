@@ -316,7 +316,9 @@ impl Cluster {
     fn subject(&self) -> Subject {
         const USUAL: Subject = Subject::of::<AnyLibrary>();
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(USUAL.least_nodes);
-        let subject = Subject { faults: self.faults, least_nodes, ..USUAL };
+        // The voters go on changing after the heal, and removed nodes may force elections, so clients need longer to find the leader.
+        let serves_within = USUAL.serves_within * if self.voters.is_some() { 3 } else { 1 };
+        let subject = Subject { faults: self.faults, least_nodes, serves_within, ..USUAL };
         if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
         }

@@ -42,5 +42,5 @@ fn a_pending_write_loses_its_anchor() {
     );
     let actions =
         report.split(" actions, ").next().and_then(|before| before.rsplit(' ').next()?.parse().ok());
-    assert!(actions.is_some_and(|actions: u32| actions <= 33), "it is shrunk to {actions:?} actions");
+    assert!(actions.is_some_and(|actions: u32| actions <= 30), "it is shrunk to {actions:?} actions");
 }

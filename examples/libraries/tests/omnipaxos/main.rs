@@ -26,7 +26,7 @@ fn holds_without_snapshots() {
     omnipaxos::<false>().sweep(0..100);
 }
 
-/// About 2 in 1,000 seeds fail a `debug_assert!` of the library.
+/// About one seed in 1,000 fails a `debug_assert!` of the library.
 #[test]
 fn a_late_sync_overwrites_decided_entries() {
     expected::finds(omnipaxos::<false>(), 0..1000, "would overwrite decided entries");

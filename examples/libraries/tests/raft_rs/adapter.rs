@@ -99,6 +99,9 @@ impl Log for Node {
     fn leads(&self) -> bool {
         self.raw.raft.state == StateRole::Leader
     }
+    fn term(&self) -> Option<u64> {
+        Some(self.raw.raft.term)
+    }
     fn decided(&self) -> Option<u64> {
         Some(self.raw.raft.raft_log.committed)
     }
