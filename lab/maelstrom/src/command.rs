@@ -13,7 +13,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 pub use self::options::ProgramArgs;
 use self::options::TestArgs;
-use crate::{Plan, Test, Verdict, files};
+use crate::{Plan, Test, Timing, Verdict, files};
 
 /// Test nodes in any language by Maelstrom's protocol
 #[derive(Debug, Parser)]
@@ -49,11 +49,12 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         eprintln!("note: {note}");
     }
     let command = MaelstromArgs::command().bin_name(program).no_binary_name(true);
-    let parsed =
-        command.try_get_matches_from(&words).and_then(|matches| MaelstromArgs::from_arg_matches(&matches));
-    let result = match parsed.map(|args| args.command) {
-        Ok(Command::Test(args)) => test(&args, &|more| again(program, &words, more)),
-        Ok(Command::Check(args)) => check::run(args),
+    let parsed = command
+        .try_get_matches_from(&words)
+        .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
+    let result = match parsed {
+        Ok((Command::Test(args), given)) => test(&args.with_models(&given), &|it| again(program, &words, it)),
+        Ok((Command::Check(args), _)) => check::run(args),
         Err(error) => {
             let _ = error.print();
             return if error.use_stderr() { USAGE } else { 0 };
@@ -119,7 +120,7 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
     for nth in 0..args.test_count {
         test.seed = args.seed.wrapping_add(nth);
         let plan = match &args.replay {
-            Some(path) => read_plan(path, &test)?,
+            Some(path) => read_plan(path, args.timing, &mut test)?,
             None => Plan::draw(&test),
         };
         let folder = folder(args, &test);
@@ -137,6 +138,9 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
             true => writeln!(stdout(), "{json}"),
             false => write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, again)),
         };
+        if report.first.verdict == Verdict::Invalid && test.timing == Timing::Fixed && args.timing.is_none() {
+            eprintln!("note: a synod.plan/1 runs in lockstep, as no real network does; try --timing seeded");
+        }
         match report.first.verdict {
             Verdict::Valid => {}
             Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,
@@ -146,9 +150,12 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
     Ok(worst)
 }
 
-fn read_plan(path: &Path, test: &Test) -> Result<Plan, Error> {
+fn read_plan(path: &Path, timing: Option<Timing>, test: &mut Test) -> Result<Plan, Error> {
     let text = fs::read_to_string(path).map_err(|error| error.to_string());
-    let plan = text.and_then(|text| Plan::read(&text, test));
+    let plan = text.and_then(|text| {
+        test.timing = timing.unwrap_or_else(|| Plan::timing(&text));
+        Plan::read(&text, test)
+    });
     plan.map_err(|why| Error::Usage(format!("--replay {}: {why}", path.display())))
 }
 

@@ -17,7 +17,7 @@ use synod_protocol::{Digest, NodeId};
 
 use self::{clients::Client, routing::Packet};
 use crate::{
-    Action, Call, Fault, Plan, Planned, Services, Start, Test,
+    Action, Call, Fault, Plan, Planned, Services, Start, Test, Timing,
     host::{Host, host},
     network::Network,
     trace::Trace,
@@ -47,6 +47,10 @@ pub struct Run {
     pub faults: Vec<(Duration, String)>,
     /// The first reply that no client was waiting for, and how many there were.
     pub(crate) strays: Option<(String, u64)>,
+    /// Why Maelstrom would refuse a message that belongs to no call of the workload, or the envelope of a reply.
+    pub(crate) refused: Option<String>,
+    /// The time at which the plan began.
+    pub(crate) origin: Duration,
     /// Whether the program asked for the stepped mode.
     pub(crate) said_hello: bool,
     pub(crate) trace: Trace,
@@ -85,6 +89,10 @@ enum Event<'a> {
     FaultEnds(&'a Fault),
     PlanEnds,
     FinalReads,
+    /// The final reads that lack something are repeated, for the last time at this time.
+    Retries(Duration),
+    /// A node has started up.
+    Starts(usize),
     Arrives(Box<Packet>),
     /// A timer of this node is due, unless the node has asked for another time since.
     Wake(usize, Duration),
@@ -126,10 +134,15 @@ struct Engine<'a> {
     processes: Vec<Process>,
     /// The first clients set up one node each, and the others run the workload.
     clients: Vec<Client>,
-    /// The time at which the plan began.
-    origin: Option<Duration>,
-    /// Whether no event will begin another call.
+    has_begun: bool,
+    /// Whether the plan will begin no other call.
     is_over: bool,
+    /// Whether [`Event::Retries`] is yet to come.
+    will_retry: bool,
+    /// In real time, the machine provides the offsets and the jitter.
+    timing: Timing,
+    /// When the latest message of each node, service and client left it.
+    left: Vec<Duration>,
     /// The time of the latest request or reply.
     latest_stamp: Duration,
     load: routing::Load,
@@ -149,7 +162,7 @@ impl Test {
         logs: Option<&Path>,
         progress: &dyn Fn(u64),
     ) -> Run {
-        let nodes = self.nodes.len();
+        let (nodes, timing) = (self.nodes.len(), if start.is_some() { self.timing } else { Timing::Fixed });
         let mut engine = Engine {
             test: self,
             plan,
@@ -162,10 +175,15 @@ impl Test {
             packets: 0,
             network: Network::new(self),
             services: Services::new(self.seed, nodes),
-            processes: (0..nodes).map(|_| Process::default()).collect(),
+            processes: (0..nodes)
+                .map(|node| Process { ahead: timing.offset(self.seed, node), ..Process::default() })
+                .collect(),
             clients: (0..nodes + self.clients).map(|index| Client::new(index, self)).collect(),
-            origin: None,
+            has_begun: false,
             is_over: false,
+            will_retry: false,
+            timing,
+            left: vec![Duration::ZERO; Services::NAMES.len() + 2 * nodes + self.clients],
             latest_stamp: Duration::ZERO,
             load: routing::Load::default(),
             kept_bytes: 0,
@@ -173,6 +191,7 @@ impl Test {
             run: Run::default(),
         };
         engine.run.trace.names.clone_from(&self.nodes);
+        engine.run.trace.is_kept = logs.is_some();
         engine.run.traffic.links = vec![vec![0; nodes]; nodes];
         let broken = engine.play(progress).err();
         Run { broken, digest: engine.digest.finish(), length: engine.now, ..engine.run }
@@ -183,7 +202,7 @@ impl<'a> Engine<'a> {
     fn play(&mut self, progress: &dyn Fn(u64)) -> Result<(), Broken> {
         (0..self.test.nodes.len()).try_for_each(|node| self.boot(node))?;
         while let Some(&(due, _)) = self.queue.keys().next() {
-            let is_done = self.is_over && self.clients.iter().all(Client::is_free);
+            let is_done = self.is_over && !self.will_retry && self.clients.iter().all(Client::is_free);
             if is_done || self.run.said_hello && self.stops_at_hello {
                 break;
             }
@@ -220,6 +239,8 @@ impl<'a> Engine<'a> {
             }
             Event::PlanEnds => self.is_over = true,
             Event::FinalReads => self.final_reads(),
+            Event::Retries(until) => self.retry_final_reads(until),
+            Event::Starts(node) => self.end_pause(node)?,
             Event::Arrives(packet) => self.arrives(*packet)?,
             Event::Wake(node, wake) => self.wake(node, wake)?,
             Event::Timeout(client, id) => self.times_out(client, id)?,
@@ -230,7 +251,7 @@ impl<'a> Engine<'a> {
     /// Schedules the plan, once all nodes are ready for the first time.
     fn begin_plan(&mut self) {
         let (origin, plan) = (self.now, self.plan);
-        self.origin = Some(origin);
+        (self.run.origin, self.has_begun) = (origin, true);
         let at = |time: u64| origin + Duration::from_micros(time.min(plan.end));
         for item in &plan.items {
             self.schedule(at(item.at), Event::Plan(item));

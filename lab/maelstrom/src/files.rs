@@ -2,24 +2,29 @@
 use std::{
     fs::{self, File},
     io::{self, BufWriter, Read, Seek, SeekFrom, Write},
+    ops::Range,
     path::{Path, PathBuf},
 };
 
 use serde_json::{Value, json};
 use synod_film::Film;
-use synod_protocol::Violation;
+use synod_protocol::{Violation, What};
 use synod_telemetry::{
     jaeger_json, otlp_json, tell,
-    trace_file::{Header, Writer},
+    trace_file::{Header, TraceFileError, Writer},
 };
 
-use crate::{Judged, Outcome, Test, Verdict, message::brief, trace::Names};
+use crate::{
+    Judged, Outcome, Test, Verdict, chart,
+    message::brief,
+    trace::{Names, Trace},
+};
 
 pub(crate) const SHRUNK: &str = "shrunk";
 pub(crate) const SCRATCH: &str = ".synod-scratch";
 pub(crate) const LOGS: &str = "node-logs";
 pub(crate) const RESULTS: &str = "results.json";
-const FILES: [&str; 8] = [
+const FILES: [&str; 9] = [
     "history.jsonl",
     "lin.jsonl",
     "plan.json",
@@ -27,11 +32,15 @@ const FILES: [&str; 8] = [
     "film.html",
     "spans.otlp.json",
     "spans.jaeger.json",
+    "latency.svg",
     RESULTS,
 ];
 
 /// The film of a long run takes seconds to make, and few people watch one that is valid.
 const STEPS_IF_VALID: usize = 10_000;
+const STEPS: usize = 50_000;
+/// An excerpt has so many steps before the first fault, or after the violation.
+const MARGIN: usize = 2000;
 /// Spans take about a kilobyte a step, so they cover only the start of a long run.
 const STEPS_IN_SPANS: usize = 10_000;
 
@@ -70,7 +79,8 @@ pub(crate) fn write(
     judged @ Judged { plan, run, findings, verdict, .. }: &Judged,
     folder: &Path,
 ) -> io::Result<()> {
-    let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, _] = FILES;
+    let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, chart_file, _] = FILES;
+    create(folder, chart_file, &|out| chart::write(test, judged, out))?;
     create(folder, history, &|out| {
         for call in &run.calls {
             let outcome = match call.outcome {
@@ -97,7 +107,7 @@ pub(crate) fn write(
     if let Some(text) = &findings.for_lin {
         create(folder, lin, &|out| out.write_all(text.as_bytes()))?;
     }
-    create(folder, plan_file, &|out| out.write_all(plan.to_json(test.workload.name()).as_bytes()))?;
+    create(folder, plan_file, &|out| out.write_all(plan.to_json(test).as_bytes()))?;
 
     let trace = &run.trace;
     let config: Value = json!({"workload": test.workload.name(), "node_names": trace.names});
@@ -107,28 +117,55 @@ pub(crate) fn write(
         trace.names.len() as u32,
         config,
     );
-    let mut writer = Writer::new(Vec::new(), &header).map_err(io::Error::other)?;
-    let most = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { usize::MAX };
-    let steps = &trace.steps[..trace.steps.len().min(most)];
-    steps.iter().try_for_each(|step| writer.step(step)).map_err(io::Error::other)?;
-    if trace.length > steps.len() as u64 {
-        writer.leave_out(trace.length - steps.len() as u64).map_err(io::Error::other)?;
-    }
-    let lines = writer.finish().map_err(io::Error::other)?;
-    create(folder, trace_file, &|out| out.write_all(&lines))?;
+    let most = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { STEPS };
+    let violation = judged.violated_at().and_then(|at| trace.step_at(at));
+    let first_fault = trace.steps.iter().position(|step| matches!(step.what, What::Fault { .. }));
+    let shown = match violation.or_else(|| run.broken.as_ref().and_then(|_| trace.step_at(run.length))) {
+        Some(step) => trace.excerpt(most, step, most - MARGIN),
+        None => trace.excerpt(most, first_fault.unwrap_or(0), MARGIN),
+    };
+    let whole = lines(&header, trace, shown.clone(), trace.length).map_err(io::Error::other)?;
+    create(folder, trace_file, &|out| out.write_all(&whole))?;
 
+    // A film takes its last step for the violation, and opens there.
+    let cut = violation.map(|step| lines(&header, trace, shown.start..step + 1, 0));
+    let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
     let mut film = Film::read(&lines[..]).map_err(io::Error::other)?.with_verdicts(&judged.verdicts(test));
     if let Some(finding) = findings.violations.first() {
-        film = film.violated_somewhere(Violation {
-            property: finding.kind.clone().into(),
-            story: finding.text.clone(),
-        });
+        let violated = if violation.is_some() { Film::violated } else { Film::violated_somewhere };
+        film =
+            violated(film, Violation { property: finding.kind.clone().into(), story: finding.text.clone() });
     }
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
-    let spans = tell(&header, trace.steps.iter().take(STEPS_IN_SPANS), Names(&trace.names))
+    let spans = tell(&header, trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)].iter(), Names(&trace.names))
         .map_err(io::Error::other)?;
     create(folder, otlp, &|out| otlp_json::write(out, &spans))?;
     create(folder, jaeger, &|out| jaeger_json::write(out, &spans))
+}
+
+/// Returns the trace file of some steps of a run of this length. Of the steps before them, it has those that say which nodes are up and
+/// which faults last.
+fn lines(
+    header: &Header,
+    trace: &Trace,
+    shown: Range<usize>,
+    length: u64,
+) -> Result<Vec<u8>, TraceFileError> {
+    let (mut writer, mut next) = (Writer::new(Vec::new(), header)?, 0);
+    for (place, step) in trace.steps[..shown.end].iter().enumerate() {
+        let lasts = matches!(step.what, What::Booted { .. } | What::Crashed { .. } | What::Fault { .. });
+        if lasts || place >= shown.start {
+            if step.number > next {
+                writer.leave_out(step.number - next)?;
+            }
+            writer.step(step)?;
+            next = step.number + 1;
+        }
+    }
+    if length > next {
+        writer.leave_out(length - next)?;
+    }
+    writer.finish()
 }
 
 /// Returns the last lines of a log, without control characters.

@@ -57,6 +57,12 @@ pub struct Report {
 }
 
 impl Judged {
+    /// Returns the time at which the last of the calls ended that show the first violation.
+    pub(crate) fn violated_at(&self) -> Option<Duration> {
+        let calls = self.findings.violations.first()?.calls.iter();
+        calls.filter_map(|call| Some(self.run.calls.get(*call)?.ended)).max()
+    }
+
     /// Names the failure, so that another run can be compared with it. Floods and missing programs are not worth repeating.
     fn failure(&self) -> Option<String> {
         match self.run.broken.as_ref().map(|broken| &broken.why) {

@@ -9,6 +9,7 @@
 mod random;
 mod topology;
 mod nemesis;
+mod timing;
 mod plan;
 mod test;
 
@@ -27,6 +28,7 @@ mod verdict;
 mod properties;
 mod shrink;
 mod investigate;
+mod chart;
 mod files;
 mod report;
 pub mod check;
@@ -43,6 +45,7 @@ pub use random::Random;
 pub use services::Services;
 pub use synod_lab_programs as programs;
 pub use test::Test;
+pub use timing::Timing;
 pub use topology::Topology;
 pub use verdict::{Finding, Findings, Verdict};
 pub use workloads::Workload;

@@ -1,5 +1,5 @@
 //! Reads the lines that nodes print.
-use std::{borrow::Cow, sync::Arc};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use serde::Deserialize;
 use serde_json::{Value, value::RawValue};
@@ -51,6 +51,15 @@ impl Message {
             }
             _ => Err("is no message (that needs the strings `src` and `dest`, and the object `body`)".into()),
         }
+    }
+
+    /// Says whether a line has only the fields that Maelstrom's schema of a message has.
+    pub(crate) fn has_plain_envelope(line: &str) -> bool {
+        let fields: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_str(line).unwrap_or_default();
+        fields.iter().all(|(name, value)| match &**name {
+            "id" => value.get().parse::<i64>().is_ok(),
+            name => ["src", "dest", "body"].contains(&name),
+        })
     }
 
     pub(crate) fn line(&self, id: u64) -> String {

@@ -4,9 +4,11 @@ use std::{mem::discriminant, time::Duration};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{Fault, Random, Test, random::purpose};
+use crate::{Fault, Random, Test, Timing, random::purpose};
 
-const SCHEMA: &str = "synod.plan/1";
+/// The two versions have the same fields, and differ in the timing with which they are played.
+const FIXED: &str = "synod.plan/1";
+const SEEDED: &str = "synod.plan/2";
 /// No time in a plan is later than a day.
 const LATEST: u64 = 86_400_000_000;
 
@@ -84,13 +86,20 @@ impl Plan {
     }
 
     /// Returns the text of a plan file, with a line for each item.
-    pub(crate) fn to_json(&self, workload: &str) -> String {
+    pub(crate) fn to_json(&self, test: &Test) -> String {
+        let schema = if test.timing == Timing::Fixed { FIXED } else { SEEDED };
         let items: Vec<String> =
             self.items.iter().map(|item| serde_json::to_string(item).unwrap_or_default()).collect();
-        let (end, items) = (self.end, items.join(",\n"));
+        let (workload, end, items) = (test.workload.name(), self.end, items.join(",\n"));
         format!(
-            "{{\"schema\":\"{SCHEMA}\",\"workload\":\"{workload}\",\"end\":{end},\"items\":[\n{items}\n]}}\n"
+            "{{\"schema\":\"{schema}\",\"workload\":\"{workload}\",\"end\":{end},\"items\":[\n{items}\n]}}\n"
         )
+    }
+
+    /// Returns the timing of the run that wrote a plan file. A replay needs it as its [`Test::timing`].
+    pub fn timing(text: &str) -> Timing {
+        let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
+        if file["schema"] == FIXED { Timing::Fixed } else { Timing::Seeded }
     }
 
     /// Reads a plan file, and checks that it fits the test.
@@ -100,8 +109,8 @@ impl Plan {
     pub fn read(text: &str, test: &Test) -> Result<Plan, String> {
         let text = text.trim_start_matches('\u{feff}');
         let file: Value = serde_json::from_str(text).map_err(|error| format!("this is not JSON: {error}"))?;
-        if file["schema"] != SCHEMA {
-            return Err(format!("this is no {SCHEMA} file; name the plan.json of a shrunk failure"));
+        if file["schema"] != FIXED && file["schema"] != SEEDED {
+            return Err(format!("this is no {FIXED} or {SEEDED} file; name the plan.json of a test"));
         }
         if file["workload"] != test.workload.name() {
             return Err(format!("this plan is for the workload {}; pass that to -w", file["workload"]));

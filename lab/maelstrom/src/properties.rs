@@ -8,8 +8,7 @@ const EVERY_REPLY: &str = "Every Request Is Answered";
 const AVAILABILITY: &str = "Availability";
 
 /// Only a strict test calls these findings violations, and they violate more than the workload's property says.
-const STRICT: [&str; 5] =
-    ["invented value", "duplicate value", "refused value", "divergence", "offset never committed"];
+const STRICT: &str = "invented value, duplicate value, refused value, divergence, offset never committed, lost commit, impossible read";
 
 impl Test {
     /// Returns the same verdict on the form of the replies and on each property of the workload.
@@ -25,11 +24,11 @@ impl Test {
         let properties = self.workload.properties();
         let named = properties.iter().find(|property| kind.strip_prefix("not ") == Some(property));
         match (kind, named, &properties[..]) {
-            ("malformed reply" | "extra field", ..) => WELL_FORMED,
+            ("malformed reply" | "extra field" | "refused reply", ..) => WELL_FORMED,
             ("no reply", ..) => EVERY_REPLY,
             ("unavailable", ..) => AVAILABILITY,
             (_, Some(property), _) => property,
-            _ if STRICT.contains(&kind) => kind,
+            _ if STRICT.split(", ").any(|it| it == kind) => kind,
             // The models of transactions are named by their findings, and other findings say nothing about them.
             (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,
             _ => kind,

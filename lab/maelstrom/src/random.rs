@@ -51,4 +51,7 @@ pub(crate) mod purpose {
     pub(crate) const LINKS: u64 = 3;
     pub(crate) const PROGRAMS: u64 = 4;
     pub(crate) const SERVICES: u64 = 5;
+    pub(crate) const STARTS: u64 = 6;
+    pub(crate) const CLOCKS: u64 = 7;
+    pub(crate) const GAPS: u64 = 8;
 }

@@ -164,6 +164,9 @@ impl Report {
             Mode::Real => "real time",
         };
         line("mode", &format!("{mode}, {}", self.why));
+        if self.mode == Mode::Virtual && self.repeated.is_none() {
+            line("", "a seed may not repeat if the program uses files, rdtsc or rdrand (std::random_device)");
+        }
         if first.run.broken.is_none() {
             let (length, took) = (first.run.length.as_secs_f64(), self.took.as_secs_f64());
             line("time", &format!("{length:.1} s, which took {took:.1} s"));
@@ -189,10 +192,8 @@ impl Report {
             line("holds", &verdicts.holding().join(", "));
         }
         if let Some(folder) = &self.folder {
-            line(
-                "files",
-                &format!("{}: film.html, history.jsonl, {}/ and others", folder.display(), files::LOGS),
-            );
+            let some = format!("film.html, latency.svg, history.jsonl, {}/ and others", files::LOGS);
+            line("files", &format!("{}: {some}", folder.display()));
         }
         text += &format!("\n{}", first.explain(test));
         text += match self.repeated {

@@ -1,7 +1,7 @@
 //! The settings of a test.
 use std::{ffi::OsString, rc::Rc, time::Duration};
 
-use crate::{Latency, Mode, Nemesis, Topology, Workload};
+use crate::{Latency, Mode, Nemesis, Timing, Topology, Workload};
 
 /// A program, a workload, a cluster and its faults.
 #[derive(Clone)]
@@ -27,6 +27,9 @@ pub struct Test {
     pub latency: Duration,
     /// The distribution of the latency.
     pub latency_distribution: Latency,
+    /// Where start times, clock offsets and jitter come from. [`Test::new`] fixes them, so that its runs stay as they were. The
+    /// command line draws them, which finds more bugs and raises fewer false alarms.
+    pub timing: Timing,
     /// The classes of faults.
     pub nemeses: Vec<Nemesis>,
     /// The mean length of a fault, and of the time between two faults of a class.
@@ -61,6 +64,7 @@ impl Test {
             rate: 5.0,
             latency: Duration::ZERO,
             latency_distribution: Latency::Constant,
+            timing: Timing::Fixed,
             nemeses: Vec::new(),
             nemesis_interval: Duration::from_secs(10),
             topology: Topology::Grid,

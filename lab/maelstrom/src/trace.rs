@@ -1,6 +1,7 @@
 //! Records a run as the steps that films and spans are made from.
 use std::{
     borrow::Cow,
+    ops::Range,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -18,9 +19,11 @@ use crate::{
     message::{Head, brief},
 };
 
-/// A trace keeps this many steps, and this many bytes of messages, from the start of the run.
-const MOST_STEPS: usize = 50_000;
-const MOST_BYTES: usize = 16 << 20;
+/// A trace keeps this many steps, and this many bytes of messages, from the start of the run. The verdict decides which are written.
+const MOST_STEPS: usize = 1_000_000;
+const MOST_BYTES: usize = 256 << 20;
+/// The steps that are written have about this many bytes of messages.
+const BYTES_WRITTEN: usize = 16 << 20;
 /// A program that makes up a new type for each message gets this many names.
 const MOST_KINDS: usize = 256;
 
@@ -101,23 +104,36 @@ pub(crate) struct Trace {
     pub(crate) length: u64,
     /// The nodes, and then the services in the order of their first use.
     pub(crate) names: Vec<String>,
+    /// Whether the run has files. Otherwise its steps are only counted.
+    pub(crate) is_kept: bool,
     bytes: usize,
 }
 
 impl Trace {
     /// Returns the number of the step.
     pub(crate) fn push(&mut self, at: Duration, place: Place, what: What<'static, Foreign>) -> u64 {
-        if self.steps.len() as u64 == self.length && self.steps.len() < MOST_STEPS && self.bytes < MOST_BYTES
-        {
-            for effect in what.effects() {
-                if let Effect::Send(_, body) | Effect::Reply(_, Answer::Done(body)) = effect {
-                    self.bytes += body.0.len();
-                }
-            }
+        if self.is_kept && self.steps.len() < MOST_STEPS && self.bytes < MOST_BYTES {
+            self.bytes += bytes(&what);
             self.steps.push(Step { number: self.length, at: Time::ZERO.after(at), place, what });
         }
         self.length += 1;
         self.length - 1
+    }
+
+    /// Returns the index of the last step up to this time, if the trace reaches that far.
+    pub(crate) fn step_at(&self, at: Duration) -> Option<usize> {
+        let after = self.steps.partition_point(|step| step.at <= Time::ZERO.after(at));
+        after.checked_sub(1).filter(|_| after < self.steps.len() || after as u64 == self.length)
+    }
+
+    /// Chooses at most so many steps: the first ones, unless they lack the step `moment`. Then `lead` of them come before it.
+    pub(crate) fn excerpt(&self, most: usize, moment: usize, lead: usize) -> Range<usize> {
+        let first = fitting(&mut self.steps.iter().take(most));
+        if moment < first || moment >= self.steps.len() {
+            return 0..first;
+        }
+        let before = fitting(&mut self.steps[..moment].iter().rev().take(lead));
+        moment - before..moment + fitting(&mut self.steps[moment..].iter().take(most - lead))
     }
 
     pub(crate) fn booted(&mut self, at: Duration, node: NodeId) {
@@ -151,6 +167,20 @@ impl Trace {
         self.booted(at, id);
         id
     }
+}
+
+fn bytes(what: &What<'static, Foreign>) -> usize {
+    let size = |effect: &Effect<Foreign>| match effect {
+        Effect::Send(_, body) | Effect::Reply(_, Answer::Done(body)) => body.0.len(),
+        _ => 0,
+    };
+    what.effects().iter().map(size).sum()
+}
+
+/// Counts the steps that fit into a file.
+fn fitting(steps: &mut dyn Iterator<Item = &Step<'static, Foreign>>) -> usize {
+    let mut sum = 0;
+    steps.take_while(|step| (sum < BYTES_WRITTEN).then(|| sum += bytes(&step.what)).is_some()).count()
 }
 
 /// Names the spans.

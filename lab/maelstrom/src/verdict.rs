@@ -71,6 +71,11 @@ impl Findings {
     pub fn malformed(&mut self, call: usize, expected: &str) {
         self.violate("malformed reply", &[call], &|| format!("the reply needs {expected}"));
     }
+
+    /// Adds the doubt that Maelstrom's schema does not allow something in a reply.
+    pub(crate) fn refused(&mut self, call: usize, what: &str) {
+        self.doubt("refused reply", &[call], &|| format!("Maelstrom would refuse {what} in this reply"));
+    }
 }
 
 impl Test {
@@ -85,6 +90,9 @@ impl Test {
             Some(Stopped::Spins(_) | Stopped::Unsupported(_)) => return (Verdict::Unknown, findings),
             Some(_) => return (Verdict::Broken, findings),
             None => {}
+        }
+        if let Some(what) = &run.refused {
+            findings.doubt("refused reply", &[], &|| format!("Maelstrom would refuse {what}"));
         }
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
@@ -125,12 +133,9 @@ impl Test {
                 if let Some(missing) = fields.iter().find(|field| body.get(**field).is_none()) {
                     findings.malformed(index, &format!("the field `{missing}`"));
                 }
-                let is_known =
-                    |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
-                let mut names = body.as_object().into_iter().flat_map(Map::keys);
-                if let Some(extra) = names.find(|name| !is_known(name)) {
-                    let text = || format!("Maelstrom would refuse the field `{extra}` in this reply");
-                    findings.doubt("extra field", &[index], &text);
+                if let Some((kind, what)) = refusal(&body, fields) {
+                    findings
+                        .doubt(kind, &[index], &|| format!("Maelstrom would refuse {what} in this reply"));
                 }
             }
         }
@@ -163,6 +168,16 @@ impl Test {
             }
         }
     }
+}
+
+/// Names what no schema of Maelstrom allows in a reply with these fields, after the kind of that doubt.
+pub(crate) fn refusal(body: &Value, fields: &[&str]) -> Option<(&'static str, String)> {
+    let is_known = |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
+    if let Some(extra) = body.as_object()?.keys().find(|name| !is_known(name)) {
+        return Some(("extra field", format!("the field `{extra}`")));
+    }
+    let id = body.get("msg_id").filter(|id| !id.is_i64() && !id.is_u64())?;
+    Some(("refused reply", format!("the `msg_id` {id}")))
 }
 
 fn check_timeouts(run: &Run, findings: &mut Findings) {

@@ -6,6 +6,7 @@ mod counter;
 mod keys;
 mod kafka;
 mod lin_kv;
+pub(crate) mod models;
 mod txn;
 
 use std::{rc::Rc, time::Duration};
@@ -82,6 +83,11 @@ pub trait Session {
     fn follow_up(&mut self, call: &Call) -> Option<Value> {
         None
     }
+
+    /// Returns a request that repeats the final read, if that still lacks something. A free client is asked four times a second, for 10 s.
+    fn retry(&mut self) -> Option<Value> {
+        None
+    }
 }
 
 struct Stateless;
@@ -136,6 +142,11 @@ impl Default for Options {
 impl Name {
     /// Returns the workload.
     pub fn with(self, options: Options) -> Rc<dyn Workload> {
+        let models = options.models.iter().map(models::Bounds::exactly).collect();
+        self.with_models(options, models)
+    }
+
+    pub(crate) fn with_models(self, options: Options, models: Vec<models::Bounds>) -> Rc<dyn Workload> {
         match self {
             Name::Echo => Rc::new(echo::Echo),
             Name::UniqueIds => Rc::new(unique_ids::UniqueIds),
@@ -145,8 +156,8 @@ impl Name {
             Name::PnCounter => Rc::new(counter::Counter { least: -5 }),
             Name::Kafka => Rc::new(kafka::Kafka(options)),
             Name::LinKv => Rc::new(lin_kv::LinKv(options)),
-            Name::TxnRwRegister => Rc::new(txn::Txn { has_lists: false, options }),
-            Name::TxnListAppend => Rc::new(txn::Txn { has_lists: true, options }),
+            Name::TxnRwRegister => Rc::new(txn::Txn { has_lists: false, options, models }),
+            Name::TxnListAppend => Rc::new(txn::Txn { has_lists: true, options, models }),
         }
     }
 }

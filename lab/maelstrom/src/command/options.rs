@@ -1,17 +1,18 @@
 //! The options of `synod maelstrom test`, and their limits.
 use std::{
     ffi::OsString,
+    fs,
     ops::RangeInclusive,
     path::{self, PathBuf},
     time::Duration,
 };
 
-use clap::Args;
+use clap::{ArgMatches, Args};
 use synod_linearizability::transactions::Model;
 
 use crate::{
-    Latency, Mode, Nemesis, Services, Test, Topology,
-    workloads::{Name, Options},
+    Latency, Mode, Nemesis, Services, Test, Timing, Topology,
+    workloads::{Name, Options, models::Bounds},
 };
 
 const MOST_NODES: usize = 200;
@@ -41,12 +42,12 @@ pub struct ProgramArgs {
     #[arg(long, value_name = "FILE")]
     pub bin: PathBuf,
 
-    /// Arguments for the program; put `--` before them
-    #[arg(value_name = "ARGUMENT", last = true)]
+    /// Arguments for the program; put `--` before them if one begins with a dash
+    #[arg(value_name = "ARGUMENT")]
     pub arguments: Vec<OsString>,
 
-    /// The number of nodes, named n0, n1, … [default: five, named n1 to n5]
-    #[arg(long, value_name = "N", conflicts_with = "nodes")]
+    /// The number of nodes, named n0, n1, …; overrides their names [default: five, named n1 to n5]
+    #[arg(long, value_name = "N")]
     pub node_count: Option<usize>,
 
     /// The names of the nodes
@@ -85,9 +86,18 @@ pub struct ProgramArgs {
 /// The options of `synod maelstrom test`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
+#[command(mut_arg("consistency_models", |arg| arg.value_parser(|name: &str| Bounds::named(name).map(|it| it.stronger))))]
 pub(super) struct TestArgs {
     #[command(flatten)]
     program: ProgramArgs,
+
+    /// The models of `--consistency-models`, with those that the checker does not have.
+    #[arg(skip)]
+    models: Vec<Bounds>,
+
+    /// A file with the name of a node on each line
+    #[arg(long, value_name = "FILE")]
+    nodes_file: Option<PathBuf>,
 
     /// How long clients make requests
     #[arg(long, value_name = "SECONDS", default_value_t = 60.0)]
@@ -125,6 +135,10 @@ pub(super) struct TestArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(super) seed: u64,
 
+    /// Where start times, clock offsets and jitter come from [default: seeded, or as the replayed plan says]
+    #[arg(long, value_name = "NAME")]
+    pub(super) timing: Option<Timing>,
+
     /// Run so many tests with consecutive seeds, and stop at the first failure
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(super) test_count: u64,
@@ -160,6 +174,13 @@ pub(super) struct TestArgs {
     /// Print the result of each test as one line of JSON
     #[arg(long)]
     pub(super) json: bool,
+
+    /// Has no effect, nor have Jepsen's options for SSH; --json prints the result as JSON
+    #[arg(long, aliases = ["no-ssh", "strict-host-key-checking", "leave-db-running"])]
+    logging_json: bool,
+
+    #[arg(long, aliases = ["password", "ssh-private-key"], hide = true)]
+    username: Option<String>,
 }
 
 fn within(option: &str, value: f64, range: RangeInclusive<f64>) -> Result<f64, String> {
@@ -174,15 +195,10 @@ fn seconds(option: &str, value: f64, least: f64) -> Result<Duration, String> {
     within(option, value, least..=86_400.0).map(Duration::from_secs_f64)
 }
 
+/// Accepts only the models that the checker has, because [`ProgramArgs`] cannot hold another.
 fn model(name: &str) -> Result<Model, String> {
-    let name = match name.trim() {
-        "strong-serializable" => "strict-serializable",
-        // Without predicates, the two levels are the same.
-        "repeatable-read" => "serializable",
-        name => name,
-    };
-    name.parse()
-        .map_err(|_| format!("choose from {}", Model::all().map(Model::name).collect::<Vec<_>>().join(", ")))
+    let Bounds { weaker, stronger, .. } = Bounds::named(name)?;
+    weaker.filter(|it| *it == stronger).ok_or_else(|| format!("only `test` takes this model; try {stronger}"))
 }
 
 fn availability(text: &str) -> Result<f64, String> {
@@ -198,25 +214,32 @@ impl ProgramArgs {
     /// # Errors
     /// An option is out of its range.
     pub fn test(&self) -> Result<Test, String> {
-        let count = self.node_count.unwrap_or(if self.nodes.is_empty() { 5 } else { self.nodes.len() });
+        self.test_with("", self.consistency_models.iter().map(Bounds::exactly).collect())
+    }
+
+    fn test_with(&self, nodes_file: &str, models: Vec<Bounds>) -> Result<Test, String> {
+        let names = nodes_file.split_whitespace().chain(self.nodes.iter().map(|name| name.trim()));
+        let names: Vec<String> = names.filter(|_| self.node_count.is_none()).map(str::to_owned).collect();
+        let count = self.node_count.unwrap_or(if names.is_empty() { 5 } else { names.len() });
         within("node-count", count as f64, 1.0..=MOST_NODES as f64)?;
         within("key-count", self.key_count.unwrap_or(1) as f64, 1.0..=1e5)?;
         within("max-txn-length", self.max_txn_length as f64, 1.0..=100.0)?;
         within("max-writes-per-key", self.max_writes_per_key as f64, 1.0..=1e5)?;
-        let workload = self.workload.with(Options {
+        let options = Options {
             key_count: self.key_count,
             max_writes_per_key: self.max_writes_per_key,
             max_txn_length: self.max_txn_length,
             models: self.consistency_models.clone(),
-        });
+        };
+        let workload = self.workload.with_models(options, models);
         // A bare name is a file in this folder if there is one, as for Maelstrom, and is looked up in PATH otherwise.
         let program =
             path::absolute(&self.bin).ok().filter(|path| path.is_file()).unwrap_or_else(|| self.bin.clone());
         let command = [program.into()].into_iter().chain(self.arguments.iter().cloned()).collect();
         let mut test = Test::new(command, workload, count);
-        if !self.nodes.is_empty() {
-            self.check_names()?;
-            test.nodes.clone_from(&self.nodes);
+        if !names.is_empty() {
+            Self::check_names(&names)?;
+            test.nodes = names;
         } else if self.node_count.is_none() {
             test.nodes = (1..=count).map(|node| format!("n{node}")).collect();
         }
@@ -225,12 +248,12 @@ impl ProgramArgs {
         Ok(test)
     }
 
-    fn check_names(&self) -> Result<(), String> {
-        for (place, name) in self.nodes.iter().enumerate() {
+    fn check_names(names: &[String]) -> Result<(), String> {
+        for (place, name) in names.iter().enumerate() {
             let is_plain = name.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
             let is_taken =
-                name == "synod" || Services::NAMES.contains(&&**name) || self.nodes[..place].contains(name);
-            if name.parse::<u64>().is_ok() && self.nodes.len() == 1 {
+                name == "synod" || Services::NAMES.contains(&&**name) || names[..place].contains(name);
+            if name.parse::<u64>().is_ok() && names.len() == 1 {
                 return Err(format!("--nodes takes names; for {name} nodes, use --node-count {name}"));
             } else if name.is_empty() || !is_plain || is_taken || name.starts_with('c') {
                 return Err(format!(
@@ -243,8 +266,26 @@ impl ProgramArgs {
 }
 
 impl TestArgs {
+    pub(super) fn with_models(self, matches: &ArgMatches) -> TestArgs {
+        let names = matches.subcommand().and_then(|(_, test)| test.get_raw("consistency_models"));
+        let models = names.into_iter().flatten().filter_map(|name| Bounds::named(name.to_str()?).ok());
+        TestArgs { models: models.collect(), ..self }
+    }
+
     pub(super) fn test(&self) -> Result<Test, String> {
-        let mut test = self.program.test()?;
+        let names =
+            self.nodes_file.as_ref().map_or(Ok(String::new()), |path| match fs::read_to_string(path) {
+                Ok(names) if !names.trim().is_empty() => Ok(names),
+                read => {
+                    let why = read.map_or_else(|error| error.to_string(), |_| "it is empty".into());
+                    Err(format!(
+                        "--nodes-file {}: {why}; give a file with a name on each line",
+                        path.display()
+                    ))
+                }
+            })?;
+        let mut test = self.program.test_with(names.trim_start_matches('\u{feff}'), self.models.clone())?;
+        test.timing = self.timing.unwrap_or(Timing::Seeded);
         let (count, each) =
             self.concurrency.strip_suffix('n').map_or((&*self.concurrency, 1), |it| (it, test.nodes.len()));
         let clients = count.parse::<usize>().ok().and_then(|count| count.checked_mul(each));

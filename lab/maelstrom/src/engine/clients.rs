@@ -10,14 +10,19 @@ use super::{
     routing::{End, Packet},
 };
 use crate::{
-    Action, Call, Outcome, Planned, Test,
+    Action, Call, Outcome, Planned, Test, Timing,
     message::{Head, Message, brief},
     trace::Body,
+    verdict::refusal,
     workloads::Session,
 };
 
 /// The time that a node has for `init`, and for the workload's setup. On macOS the first start of a new program can take over 10 s.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Maelstrom's clients go on with their final polls for 10 s.
+const RETRY_FOR: Duration = Duration::from_secs(10);
+const RETRY_EVERY: Duration = Duration::from_millis(250);
 
 pub(super) struct Client {
     pub(super) name: String,
@@ -108,6 +113,24 @@ impl Engine<'_> {
                 self.call(client, request);
             }
         }
+        // A plan with fixed timing replays as it did before there were retries.
+        self.will_retry = self.test.timing != Timing::Fixed;
+        if self.will_retry {
+            self.schedule(self.now + RETRY_EVERY, Event::Retries(self.now + RETRY_FOR));
+        }
+    }
+
+    pub(super) fn retry_final_reads(&mut self, until: Duration) {
+        for index in self.test.nodes.len()..self.clients.len() {
+            let client = &mut self.clients[index];
+            if let Some(request) = client.is_free().then(|| client.session.retry()).flatten() {
+                self.call(index, request);
+            }
+        }
+        self.will_retry = self.now < until && !self.clients.iter().all(Client::is_free);
+        if self.will_retry {
+            self.schedule(self.now + RETRY_EVERY, Event::Retries(until));
+        }
     }
 
     fn call(&mut self, index: usize, request: Value) {
@@ -181,10 +204,18 @@ impl Engine<'_> {
                     let packet = self.set_up(index, &setup);
                     self.post(packet);
                 }
-                None => self.processes[index].is_ready = true,
+                None => {
+                    self.processes[index].is_ready = true;
+                    // Maelstrom has a schema for the reply to `topology`, and none for that to `init`.
+                    if kind != "init"
+                        && let Some((_, why)) = refusal(&serde_json::from_str(body).unwrap_or_default(), &[])
+                    {
+                        self.run.refused.get_or_insert(format!("{why} in a reply to `{kind}`"));
+                    }
+                }
             },
         }
-        if self.origin.is_none() && self.processes.iter().all(|process| process.is_ready) {
+        if !self.has_begun && self.processes.iter().all(|process| process.is_ready) {
             self.begin_plan();
         }
         Ok(())

@@ -4,7 +4,7 @@ use std::{mem, time::Duration};
 use synod_lab_programs::Launch;
 use synod_protocol::{Place, What};
 
-use super::{Broken, Engine, node_id, routing::Packet};
+use super::{Broken, Engine, Event, node_id, routing::Packet};
 use crate::{Fault, Random, random::purpose};
 
 impl<'a> Engine<'a> {
@@ -19,7 +19,13 @@ impl<'a> Engine<'a> {
             records: process.records.clone(),
             step_timeout: self.test.step_timeout,
         };
+        // A node that is starting up is paused, so the messages of faster nodes wait for it, behind `init`.
+        let delay = self.timing.start(self.test.seed, node, process.lives);
+        process.pauses += u32::from(delay.is_some());
         let is_paused = process.pauses > 0;
+        if let Some(delay) = delay {
+            self.schedule(self.now + delay, Event::Starts(node));
+        }
         self.host.start(node, &launch).map_err(|why| self.broken(node, why))?;
         self.host.pause(node, is_paused);
         self.run.trace.booted(self.now, node_id(node));
@@ -67,12 +73,7 @@ impl<'a> Engine<'a> {
                         self.boot(node)?;
                     }
                 }
-                Fault::Pause(_) => {
-                    process.pauses -= 1;
-                    if process.pauses == 0 {
-                        self.resume(node)?;
-                    }
-                }
+                Fault::Pause(_) => self.end_pause(node)?,
                 _ => {}
             }
         }
@@ -90,7 +91,11 @@ impl<'a> Engine<'a> {
         self.run.trace.push(self.now, Place::Node(node_id(node)), What::Crashed { records: 0 });
     }
 
-    fn resume(&mut self, node: usize) -> Result<(), Broken> {
+    pub(super) fn end_pause(&mut self, node: usize) -> Result<(), Broken> {
+        self.processes[node].pauses -= 1;
+        if self.processes[node].pauses > 0 {
+            return Ok(());
+        }
         self.host.pause(node, false);
         self.extend_setup(node);
         self.schedule_wake(node);

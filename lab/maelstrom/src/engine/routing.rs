@@ -14,12 +14,9 @@ use synod_protocol::{Answer, Caller, Effect, Input, Loss, NodeId, PacketId, Plac
 use super::{Broken, Engine, Event, clients::client_id, node_id};
 use crate::{
     Services,
-    message::{Head, Message},
+    message::{Head, Message, brief},
     trace::{Body, Foreign},
 };
-
-/// Every message takes at least this long, so that nodes which answer each other for ever cannot stop the virtual clock.
-pub(super) const HOP: Duration = Duration::from_micros(200);
 
 /// The most that all nodes together may do within one second of the test's clock.
 const MOST_MESSAGES: u64 = 100_000;
@@ -195,7 +192,12 @@ impl Engine<'_> {
         }
         let unknown = |field| bad(format!("has a `{field}` that is no node, client or service of this test"));
         self.end(&message.src).ok_or_else(|| unknown("src"))?;
-        Ok(Some((self.end(&message.dest).ok_or_else(|| unknown("dest"))?, message)))
+        let to = self.end(&message.dest).ok_or_else(|| unknown("dest"))?;
+        if matches!(to, End::Client(_)) && self.run.refused.is_none() && !Message::has_plain_envelope(line) {
+            self.run.refused =
+                Some(format!("more than `src`, `dest`, `body` and an integer `id`: {}", brief(line)));
+        }
+        Ok(Some((to, message)))
     }
 
     fn end(&self, name: &str) -> Option<End> {
@@ -290,7 +292,12 @@ impl Engine<'_> {
 
     fn deliver_after(&mut self, delay: Duration, packet: Packet) {
         self.kept_bytes += packet.size();
-        self.schedule(self.now + HOP + delay, Event::Arrives(Box::new(packet)));
+        let sender = match packet.from {
+            End::Server(server) => server,
+            End::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
+        };
+        let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.left[sender]);
+        self.schedule(arrival + delay, Event::Arrives(Box::new(packet)));
     }
 
     fn input(&mut self, packet: &Packet) -> (PacketId, Input<Foreign>) {

@@ -1,4 +1,7 @@
 //! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have an unknown outcome.
+//! Other reads may be stale, so they only have to lie within the sums that the adds so far can give.
+use std::time::Duration;
+
 use serde_json::json;
 
 use super::{Requests, Workload, check_final_reads, integer};
@@ -36,11 +39,17 @@ impl Workload for Counter {
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let (mut lowest, mut unsure) = (0, Vec::new());
+        // From each of these times on, the adds that have begun can give a sum from the first number to the second.
+        let mut reach = vec![(Duration::ZERO, 0, 0)];
         for call in calls.iter().filter(|call| call.kind() == "add") {
             let Some(delta) = integer(&call.request["delta"]).filter(|delta| (-1000..=1000).contains(delta))
             else {
                 return findings.unknown.push("the plan has a delta that is not from -1000 to 1000".into());
             };
+            if !matches!(call.outcome, Outcome::Failed(_)) {
+                let (_, least, most) = reach[reach.len() - 1];
+                reach.push((call.began, least + delta.min(0), most + delta.max(0)));
+            }
             match call.outcome {
                 Outcome::Ok => lowest += delta,
                 Outcome::Failed(_) => {}
@@ -56,10 +65,20 @@ impl Workload for Counter {
         let possible = subset_sums(&unsure);
         let mut first_final = None;
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("read")) {
-            let Some(value) = integer(&call.body()["value"]) else {
+            let printed = call.body()["value"].take();
+            let Some(value) = integer(&printed) else {
                 return findings.malformed(index, "an integer `value`");
             };
+            if printed.is_f64() {
+                findings.refused(index, "a value with a decimal point");
+            }
             if !call.is_final {
+                let (_, least, most) = reach[reach.partition_point(|(began, ..)| *began <= call.ended) - 1];
+                if !(least..=most).contains(&value) {
+                    let text =
+                        || format!("a read returns {value}, and the adds so far give {least} to {most}");
+                    findings.doubt("impossible read", &[index], &text);
+                }
                 continue;
             }
             let place = value.checked_sub(lowest).and_then(|place| usize::try_from(place).ok());

@@ -10,7 +10,7 @@ use crate::{Call, Findings, Test};
 
 /// One of the final polls names at most so many logs.
 const LOGS_PER_POLL: usize = 16;
-/// A node may answer from an old state, so a final poll that lacks acknowledged messages is repeated so often.
+/// A node may answer from an old state, so a final poll that lacks acknowledged messages is repeated at once so often.
 const RETRIES: usize = 50;
 
 pub(super) struct Kafka(pub(super) Options);
@@ -87,9 +87,11 @@ struct Consumer {
     offsets: Map<String, Value>,
     /// The logs that the final polls have yet to read, and how many more polls may be spent on that.
     draining: Option<(Vec<String>, usize)>,
-    /// The highest acknowledged offset of each of these logs.
-    ends: Value,
+    /// The highest acknowledged offset of each log in which the final polls have not come that far.
+    ends: Map<String, Value>,
+    /// How many polls of these logs may yet follow at once, and of each batch of logs.
     retries: usize,
+    most_retries: usize,
 }
 
 impl Consumer {
@@ -105,11 +107,18 @@ impl Consumer {
         json!({"type": "poll", "offsets": self.offsets})
     }
 
+    fn drain(&mut self, keys: Vec<String>, most_retries: usize) -> Option<Value> {
+        // The bound ends the test if a node makes up new messages for ever.
+        let most_polls = 2000 + 20 * keys.len();
+        (self.draining, self.most_retries) = (Some((keys, most_polls)), most_retries);
+        self.drain_next()
+    }
+
     fn drain_next(&mut self) -> Option<Value> {
         let (left, _) = self.draining.as_mut().filter(|(left, _)| !left.is_empty())?;
         let keys = left.split_off(left.len().saturating_sub(LOGS_PER_POLL));
         self.offsets.clear();
-        self.retries = RETRIES;
+        self.retries = self.most_retries;
         self.assign(&keys);
         Some(self.poll())
     }
@@ -131,13 +140,16 @@ impl Session for Consumer {
                 self.poll()
             }
             Some("drain") => {
-                // The bound ends the test if a node makes up new messages for ever.
-                let most_polls = 2000 + 20 * keys.len();
-                (self.draining, self.ends) = (Some((keys, most_polls)), operation["ends"].clone());
-                self.drain_next().unwrap_or_else(|| self.poll())
+                self.ends = operation["ends"].as_object().cloned().unwrap_or_default();
+                self.ends.retain(|_, end| !end.is_null());
+                self.drain(keys, RETRIES).unwrap_or_else(|| self.poll())
             }
             _ => operation.clone(),
         }
+    }
+
+    fn retry(&mut self) -> Option<Value> {
+        self.drain(self.ends.keys().cloned().collect(), 0)
     }
 
     fn follow_up(&mut self, call: &Call) -> Option<Value> {
@@ -152,14 +164,16 @@ impl Session for Consumer {
                 *next = last.saturating_add(1).into();
                 read.insert(key.clone(), last.into());
             }
+            if self.ends.get(key).is_some_and(|end| next.as_i64() > end.as_i64()) {
+                self.ends.remove(key);
+            }
         }
         match &mut self.draining {
             None => (!read.is_empty()).then(|| json!({"type": "commit_offsets", "offsets": read})),
             Some((_, polls)) => {
                 *polls = polls.checked_sub(1)?;
                 if read.is_empty() {
-                    let is_behind =
-                        self.offsets.iter().any(|(key, next)| next.as_i64() <= self.ends[key].as_i64());
+                    let is_behind = self.offsets.iter().any(|(key, _)| self.ends.contains_key(key));
                     if !is_behind || self.retries == 0 {
                         return self.drain_next();
                     }

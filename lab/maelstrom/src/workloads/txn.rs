@@ -4,7 +4,7 @@ use synod_linearizability::transactions::{
     Anomaly, Operation, Transaction, TransactionHistory, Verdict, check_within,
 };
 
-use super::{Options, Requests, Workload, keys::Keys, lin_kv::datum, search_limits};
+use super::{Options, Requests, Workload, keys::Keys, lin_kv::datum, models::Bounds, search_limits};
 use crate::{Call, Findings, Outcome, Test};
 
 /// A report shows at most so many transactions of a cycle.
@@ -13,6 +13,7 @@ const SHOWN: usize = 12;
 pub(super) struct Txn {
     pub(super) has_lists: bool,
     pub(super) options: Options,
+    pub(super) models: Vec<Bounds>,
 }
 
 impl Workload for Txn {
@@ -21,7 +22,7 @@ impl Workload for Txn {
     }
 
     fn properties(&self) -> Vec<String> {
-        self.options.models.iter().map(ToString::to_string).collect()
+        self.models.iter().map(|model| model.name.clone()).collect()
     }
 
     fn requests(&self, _: &Test) -> Requests {
@@ -60,6 +61,9 @@ impl Workload for Txn {
                     .malformed(index, "the operations of the request in `txn`, with each read's value");
             };
             transactions.push(transaction);
+            if call.body()["txn"].as_array().into_iter().flatten().any(|it| it.get(3).is_some()) {
+                findings.refused(index, "an operation of more than three parts");
+            }
         }
         if !self.has_lists {
             forgive_zeros(&mut transactions, findings);
@@ -75,8 +79,13 @@ impl Workload for Txn {
         };
         findings.for_lin = Some(history.to_jsonl());
         let report = check_within(&history, &search_limits());
-        for &model in &self.options.models {
-            match report.verdict(model) {
+        for Bounds { name: model, weaker, stronger } in &self.models {
+            let of_weaker = weaker.map(|it| report.verdict(it)).filter(Verdict::is_violated);
+            let is_violated = of_weaker.is_some();
+            match of_weaker.unwrap_or_else(|| report.verdict(*stronger)) {
+                Verdict::Violated(_) if !is_violated => findings.unknown.push(format!(
+                    "{model} is not checked: Synod knows that it holds only if {stronger} does, which is violated"
+                )),
                 Verdict::Violated(kinds) => {
                     let kind = format!("not {model}");
                     let anomaly = report.anomalies.iter().find(|anomaly| kinds.contains(&anomaly.kind));

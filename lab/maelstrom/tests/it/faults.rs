@@ -2,7 +2,9 @@
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use serde_json::json;
-use synod_lab_maelstrom::{Fault, Judged, Nemesis, Outcome, Plan, Planned, Test, Verdict, workloads::Name};
+use synod_lab_maelstrom::{
+    Fault, Judged, Nemesis, Outcome, Plan, Planned, Test, Timing, Verdict, workloads::Name,
+};
 
 use crate::{
     node::{MS, Node, fault, folder, investigate, play, request, run, test, valid},
@@ -143,12 +145,30 @@ fn a_seed_repeats_under_all_faults() {
         let mut test = test(Name::Broadcast, 5);
         (test.seed, test.nemeses) =
             (seed, vec![Partition, Kill, Pause, OneWay, Loss, Duplicate, Delay, Clock]);
+        test.timing = Timing::Seeded;
         let judged = run(&test, forward);
         assert!(judged.run.broken.is_none());
         judged.run.digest
     };
     let digests = [1, 1, 2, 3, 4].map(digest);
     assert!(digests[0] == digests[1] && digests[1] != digests[2]);
+}
+
+#[test]
+fn seeded_timing_spreads_a_burst_and_keeps_its_order() {
+    let mut test = test(Name::Echo, 2);
+    test.timing = Timing::Seeded;
+    let heard = Rc::new(RefCell::new(Vec::new()));
+    let log = heard.clone();
+    play(&test, &Plan { items: vec![hello(0, 0)], end: 100 * MS }, move |node| {
+        match node.body["n"].as_u64() {
+            Some(n) => log.borrow_mut().push((n, node.now)),
+            None => (0..5000).for_each(|n| node.send("n1", &json!({"type": "ping", "n": n}))),
+        }
+    });
+    let heard = heard.take();
+    assert!(heard.len() == 5000 && heard.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1));
+    assert!(heard[4999].1 - heard[0].1 < Duration::from_millis(15), "the gaps must not throttle a node");
 }
 
 #[test]

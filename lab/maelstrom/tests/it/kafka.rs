@@ -27,7 +27,7 @@ fn answer(node: &mut Node) -> Value {
             offsets.for_each(|(key, offset)| node.state["committed"][key] = offset.clone());
             found
         }
-        _ => json!({"offsets": node.state["committed"]}),
+        _ => json!({"offsets": node.state.get("committed").unwrap_or(&found)}),
     }
 }
 
@@ -64,8 +64,9 @@ fn polls_may_be_stale_or_refused_for_a_while() {
     valid(&with("poll", |node, reply| match node.count("polls") % 4 {
         0 => {}
         1 => *reply = json!({"type": "error", "code": 11}),
-        _ => reply["msgs"] = Value::Null,
+        _ => reply["msgs"] = json!({}),
     }));
+    doubted(&with("send", |_, reply| reply["offset"] = reply["offset"].as_f64().into()), "refused reply");
 }
 
 #[test]

@@ -1,11 +1,17 @@
 //! Checks logs, in time that is nearly linear in the size of the history. Offsets may have gaps.
 //!
 //! The first pass learns what stands at each offset from all sends and polls. The second one holds each poll to that.
-use std::collections::{BTreeMap, HashMap};
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Duration,
+};
 
 use serde_json::{Map, Value};
 
 use crate::{Call, Findings, Outcome, workloads::integer};
+
+/// A commit has this long to reach the other nodes, because the workload has no rule of recency.
+const SPREADS_IN: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct Log {
@@ -55,6 +61,9 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     let mut latest_sends = HashMap::new();
     for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.outcome == Outcome::Ok) {
         let body = call.body();
+        if let Some(what) = refusal(&body) {
+            findings.refused(index, what);
+        }
         if let Some(key) = call.request["key"].as_str() {
             let Some(offset) = integer(&body["offset"]) else {
                 return findings.malformed(index, "an integer `offset`");
@@ -114,6 +123,20 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     }
     if !entries().any(|(_, (_, entry))| entry.is_polled) {
         findings.unknown.push("no poll returned a message".into());
+    }
+}
+
+/// Names what the checker understands in a reply, and Maelstrom's schemas do not allow.
+fn refusal(body: &Value) -> Option<&'static str> {
+    let values = |name| body[name].as_object().into_iter().flat_map(Map::values);
+    let pairs = || values("msgs").filter_map(Value::as_array).flatten();
+    if ["msgs", "offsets"].iter().any(|name| body.get(name).is_some_and(Value::is_null)) {
+        Some("null in place of an empty map")
+    } else if pairs().any(|pair| pair.get(2).is_some()) {
+        Some("a pair of more than two parts")
+    } else {
+        let mut offsets = pairs().map(|pair| &pair[0]).chain(values("offsets")).chain(body.get("offset"));
+        offsets.any(Value::is_f64).then_some("an offset with a decimal point")
     }
 }
 
@@ -191,7 +214,8 @@ fn check_poll(Polled { call, key, from, offsets }: &Polled, log: &Log, findings:
     }
 }
 
-/// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss messages.
+/// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss messages,
+/// and one that starts too low would process them twice.
 fn check_committed(
     call: usize,
     offsets: &Value,
@@ -210,6 +234,22 @@ fn check_committed(
         if offset > begun.map(|(_, offset)| offset.saturating_add(1)).max().unwrap_or(0) {
             let text = || format!("nobody had committed offset {offset} of log {key}");
             findings.doubt("offset never committed", &[call], &text);
+        }
+    }
+    let list = &calls[call];
+    for key in list.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+        let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
+        let begun = &commits[..commits.partition_point(|(it, _)| calls[*it].began < list.ended)];
+        let is_due = |it: &Call| it.ended + SPREADS_IN * u32::from(it.node != list.node) < list.began;
+        let due = begun.iter().rfind(|(it, _)| calls[*it].outcome == Outcome::Ok && is_due(&calls[*it]));
+        let Some(&(due, _)) = due else { continue };
+        // A node may keep the latest commit instead of the highest, so any that can have come later excuses a lower offset.
+        let is_later = |it: &Call| it.outcome == Outcome::Unknown || it.ended >= calls[due].began;
+        let least = begun.iter().filter(|(it, _)| is_later(&calls[*it])).map(|it| it.1).min().unwrap_or(0);
+        if integer(&offsets[key]).unwrap_or(0) < least {
+            let text =
+                || format!("offset {least} of log {key} was committed, and the list has {}", offsets[key]);
+            findings.doubt("lost commit", &[due, call], &text);
         }
     }
 }

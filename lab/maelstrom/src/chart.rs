@@ -1,0 +1,36 @@
+//! `latency.svg`: the latency of each call over the whole run, with the faults and the violation.
+use std::{collections::BTreeSet, io, time::Duration};
+
+use crate::{Action, Judged, Outcome, Test};
+
+/// The frame has the legend, and a plot from (60, 330) that is 900 wide. Its latency begins at 0.1 ms, and grows tenfold every 50 up.
+const FRAME: &str = include_str!("chart.svg");
+
+pub(crate) fn write(test: &Test, judged: &Judged, out: &mut dyn io::Write) -> io::Result<()> {
+    let Judged { plan, run, .. } = judged;
+    let x = |at: Duration| 60 + (900.0 * at.div_duration_f64(run.length).min(1.0)) as u32;
+    write!(out, "{}", FRAME.trim_end().trim_end_matches("</svg>"))?;
+    for at in (0..=6).map(|sixth| run.length * sixth / 6) {
+        writeln!(out, r#"<text class="time" x="{}" y="350">{:.1} s</text>"#, x(at), at.as_secs_f64())?;
+    }
+    for item in &run.played {
+        let Action::Fault(fault, until) = &item.action else { continue };
+        let [from, to] = [item.at, *until].map(|at| x(run.origin + Duration::from_micros(at.min(plan.end))));
+        let what = fault.describe(&test.nodes).replace('&', "&amp;").replace('<', "&lt;");
+        let band = format!(r#"x="{from}" y="30" width="{}" height="300""#, to.saturating_sub(from).max(1));
+        writeln!(out, r#"<rect class="fault" {band}><title>{what}</title></rect>"#)?;
+    }
+    // Calls that fall on the same spot share a dot, which bounds the size of the file.
+    let mut dots = [const { BTreeSet::new() }; 3];
+    for call in &run.calls {
+        let decades = ((call.ended - call.began).as_secs_f64() * 1e4).log10().clamp(0.0, 6.0);
+        let class = if call.is_served() { 0 } else { 1 + usize::from(call.outcome == Outcome::Unknown) };
+        dots[class].insert((x(call.began), (330.0 - 50.0 * decades) as u32));
+    }
+    for (class, dots) in ["ok", "failed", "unknown"].into_iter().zip(dots) {
+        let path: String = dots.iter().map(|(x, y)| format!("M{x} {y}h0")).collect();
+        writeln!(out, r#"<path class="{class}" d="{path}"/>"#)?;
+    }
+    let violation = judged.violated_at().map(|at| format!("M{} 30v300", x(at))).unwrap_or_default();
+    writeln!(out, r#"<path class="violation" d="{violation}"/></svg>"#)
+}

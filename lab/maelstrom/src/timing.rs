@@ -1,0 +1,62 @@
+//! The small times that no option sets: when nodes start, how their clocks differ, and when a message leaves its sender.
+//!
+//! Each draw depends only on the seed and on its place, so the shrinker can remove one request and leave the others' times as they are.
+use std::time::Duration;
+
+use clap::ValueEnum;
+
+use crate::{Random, random::purpose};
+
+/// Where the times come from that no option sets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
+pub enum Timing {
+    /// The seed draws start times, clock offsets and the gaps between messages
+    Seeded,
+    /// Nodes start together with equal clocks, and each message takes 0.2 ms, as in a synod.plan/1 file
+    Fixed,
+}
+
+/// Every message takes some time, so that nodes which answer each other for ever cannot stop the virtual clock.
+const FIXED_HOP: Duration = Duration::from_micros(200);
+const LEAST_HOP: Duration = Duration::from_micros(120);
+/// These are means. Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's clock.
+const START: Duration = Duration::from_millis(50);
+const OFFSET: Duration = Duration::from_micros(50);
+const GAP: Duration = Duration::from_micros(50);
+const STALL: Duration = Duration::from_millis(1);
+
+impl Timing {
+    /// Returns how long a node takes to start this life.
+    pub(crate) fn start(self, seed: u64, node: usize, life: u64) -> Option<Duration> {
+        (self == Timing::Seeded)
+            .then(|| Random::new(seed, &[purpose::STARTS, node as u64, life]).around(START))
+    }
+
+    /// Returns how far a node's clock is ahead of the test's.
+    pub(crate) fn offset(self, seed: u64, node: usize) -> Duration {
+        match self {
+            Timing::Seeded => Random::new(seed, &[purpose::CLOCKS, node as u64]).around(OFFSET),
+            Timing::Fixed => Duration::ZERO,
+        }
+    }
+
+    /// Returns when a message arrives if there is no latency. `left` is when the sender's latest message left, and moves on.
+    ///
+    /// All jitter is at the sender, so its messages keep their order, and none is overtaken by its own consequences.
+    pub(crate) fn arrival(self, seed: u64, sender: usize, now: Duration, left: &mut Duration) -> Duration {
+        if self == Timing::Fixed {
+            return now + FIXED_HOP;
+        }
+        let ready = now.max(*left);
+        let mut random = Random::new(seed, &[purpose::GAPS, sender as u64, ready.as_nanos() as u64]);
+        let mean = match random.below(32) {
+            // A sender that has fallen behind hurries, so that the gaps put no limit on its rate.
+            _ if ready - now > 2 * STALL => GAP / 50,
+            0 => STALL,
+            _ => GAP,
+        };
+        *left = ready + Duration::from_nanos(1) + random.around(mean);
+        *left + LEAST_HOP
+    }
+}

@@ -1,0 +1,46 @@
+//! Elle's names for consistency models, beyond those that the checker of transactions has.
+use synod_linearizability::transactions::Model;
+
+/// Each model of a row implies the first model after it, and the second implies each. Without predicates, repeatable read is serializable.
+const ELLE: [(&str, &str, &str); 9] = [
+    ("PL-1", "read-uncommitted", "read-uncommitted"),
+    ("PL-2", "read-committed", "read-committed"),
+    ("PL-SI", "snapshot-isolation", "snapshot-isolation"),
+    ("PL-2.99 PL-3 repeatable-read conflict-serializable", "serializable", "serializable"),
+    ("PL-SS", "strict-serializable", "strict-serializable"),
+    (BELOW_SNAPSHOTS, "read-committed", "snapshot-isolation"),
+    ("update-serializable PL-3U", "read-committed", "serializable"),
+    ("view-serializable", "", "serializable"),
+    (OF_OTHER_KINDS, "", "strict-serializable"),
+];
+const BELOW_SNAPSHOTS: &str = "monotonic-atomic-view read-atomic ROLA causal-cerone prefix parallel-snapshot-isolation \
+    cursor-stability PL-CS monotonic-view PL-2L monotonic-snapshot-read PL-MSR consistent-view PL-2+ forward-consistent-view PL-FCV";
+const OF_OTHER_KINDS: &str = "1SR session-serializable linearizable sequential causal PRAM writes-follow-reads \
+    monotonic-reads monotonic-writes read-your-writes";
+
+/// A model that is violated if `weaker` is, and holds if `stronger` does. Otherwise it is not checked.
+#[derive(Clone, Debug)]
+pub(crate) struct Bounds {
+    pub(crate) name: String,
+    pub(crate) weaker: Option<Model>,
+    pub(crate) stronger: Model,
+}
+
+impl Bounds {
+    pub(crate) fn exactly(model: &Model) -> Bounds {
+        Bounds { name: model.name(), weaker: Some(*model), stronger: *model }
+    }
+
+    pub(crate) fn named(name: &str) -> Result<Bounds, String> {
+        let name = name.trim();
+        // Elle also has names such as `strong-session-PL-2`.
+        let (order, level) = name.split_at(name.find("PL-").unwrap_or(0));
+        let row = ELLE.iter().find(|(names, ..)| names.split(' ').any(|it| it == level));
+        let (_, weaker, stronger) = row.copied().unwrap_or((level, level, level));
+        let [weaker, stronger] = [weaker, stronger].map(|it| format!("{order}{it}").parse::<Model>().ok());
+        let all = || Model::all().map(Model::name).collect::<Vec<_>>().join(", ");
+        let stronger = stronger.ok_or_else(|| format!("choose from {}, or another model of Elle", all()))?;
+        let name = if weaker == Some(stronger) { stronger.name() } else { name.into() };
+        Ok(Bounds { name, weaker, stronger })
+    }
+}
