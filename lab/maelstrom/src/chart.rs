@@ -10,15 +10,18 @@ pub(crate) fn write(test: &Test, judged: &Judged, out: &mut dyn io::Write) -> io
     let Judged { plan, run, .. } = judged;
     let x = |at: Duration| 60 + (900.0 * at.div_duration_f64(run.length).min(1.0)) as u32;
     write!(out, "{}", FRAME.trim_end().trim_end_matches("</svg>"))?;
+    // A film marks its current step in this rectangle.
+    let plot = r#"class="plot" x="60" y="30" width="900" height="300" fill="none""#;
+    writeln!(out, r#"<rect {plot} data-seconds="{}"/>"#, run.length.as_secs_f64())?;
     for at in (0..=6).map(|sixth| run.length * sixth / 6) {
-        writeln!(out, r#"<text class="time" x="{}" y="350">{:.1} s</text>"#, x(at), at.as_secs_f64())?;
+        writeln!(out, r#"<text class="second" x="{}" y="350">{:.1} s</text>"#, x(at), at.as_secs_f64())?;
     }
     for item in &run.played {
         let Action::Fault(fault, until) = &item.action else { continue };
         let [from, to] = [item.at, *until].map(|at| x(run.origin + Duration::from_micros(at.min(plan.end))));
         let what = fault.describe(&test.nodes).replace('&', "&amp;").replace('<', "&lt;");
         let band = format!(r#"x="{from}" y="30" width="{}" height="300""#, to.saturating_sub(from).max(1));
-        writeln!(out, r#"<rect class="fault" {band}><title>{what}</title></rect>"#)?;
+        writeln!(out, r#"<rect class="faulty" {band}><title>{what}</title></rect>"#)?;
     }
     // Calls that fall on the same spot share a dot, which bounds the size of the file.
     let mut dots = [const { BTreeSet::new() }; 3];
@@ -27,10 +30,10 @@ pub(crate) fn write(test: &Test, judged: &Judged, out: &mut dyn io::Write) -> io
         let class = if call.is_served() { 0 } else { 1 + usize::from(call.outcome == Outcome::Unknown) };
         dots[class].insert((x(call.began), (330.0 - 50.0 * decades) as u32));
     }
-    for (class, dots) in ["ok", "failed", "unknown"].into_iter().zip(dots) {
+    for (class, dots) in ["served", "refused", "unsure"].into_iter().zip(dots) {
         let path: String = dots.iter().map(|(x, y)| format!("M{x} {y}h0")).collect();
         writeln!(out, r#"<path class="{class}" d="{path}"/>"#)?;
     }
     let violation = judged.violated_at().map(|at| format!("M{} 30v300", x(at))).unwrap_or_default();
-    writeln!(out, r#"<path class="violation" d="{violation}"/></svg>"#)
+    writeln!(out, r#"<path class="violated" d="{violation}"/></svg>"#)
 }

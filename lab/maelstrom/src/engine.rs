@@ -162,6 +162,17 @@ impl Test {
         logs: Option<&Path>,
         progress: &dyn Fn(u64),
     ) -> Run {
+        self.record(plan, start, logs, progress, Trace::default())
+    }
+
+    pub(crate) fn record(
+        &self,
+        plan: &Plan,
+        start: Option<Start<'_>>,
+        logs: Option<&Path>,
+        progress: &dyn Fn(u64),
+        trace: Trace,
+    ) -> Run {
         let (nodes, timing) = (self.nodes.len(), if start.is_some() { self.timing } else { Timing::Fixed });
         let mut engine = Engine {
             test: self,
@@ -188,10 +199,9 @@ impl Test {
             load: routing::Load::default(),
             kept_bytes: 0,
             digest: Digest::new(0),
-            run: Run::default(),
+            run: Run { trace, ..Run::default() },
         };
         engine.run.trace.names.clone_from(&self.nodes);
-        engine.run.trace.is_kept = logs.is_some();
         engine.run.traffic.links = vec![vec![0; nodes]; nodes];
         let broken = engine.play(progress).err();
         Run { broken, digest: engine.digest.finish(), length: engine.now, ..engine.run }

@@ -80,7 +80,9 @@ pub(crate) fn write(
     folder: &Path,
 ) -> io::Result<()> {
     let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, chart_file, _] = FILES;
-    create(folder, chart_file, &|out| chart::write(test, judged, out))?;
+    let mut svg = Vec::new();
+    chart::write(test, judged, &mut svg)?;
+    create(folder, chart_file, &|out| out.write_all(&svg))?;
     create(folder, history, &|out| {
         for call in &run.calls {
             let outcome = match call.outcome {
@@ -136,6 +138,7 @@ pub(crate) fn write(
         film =
             violated(film, Violation { property: finding.kind.clone().into(), story: finding.text.clone() });
     }
+    let film = film.with_chart(String::from_utf8_lossy(&svg).into(), false);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
     let spans = tell(&header, trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)].iter(), Names(&trace.names))
         .map_err(io::Error::other)?;

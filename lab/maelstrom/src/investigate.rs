@@ -9,6 +9,7 @@ use synod_lab_programs::{Stopped, traced};
 
 use crate::{
     Fault, Findings, Mode, Plan, Planned, Run, Start, Test, Verdict, files, plan::Action, shrink::shrink,
+    trace::Trace,
 };
 
 /// A run with its verdict.
@@ -147,7 +148,8 @@ impl Test {
         progress: &dyn Fn(&str),
     ) -> io::Result<Judged> {
         let logs = folder.map(files::prepare).transpose()?;
-        let run = self.run(plan, start, logs.as_deref(), &|second| progress(&format!("running: {second} s")));
+        let running = |second| progress(&format!("running: {second} s"));
+        let run = self.record(plan, start, logs.as_deref(), &running, Trace::new(folder.is_some()));
         progress("checking");
         let (verdict, mut findings) = self.judge(&run);
         let jumps = |action: &Action| matches!(action, Action::Fault(Fault::Clock(..), _));

@@ -105,11 +105,15 @@ pub(crate) struct Trace {
     /// The nodes, and then the services in the order of their first use.
     pub(crate) names: Vec<String>,
     /// Whether the run has files. Otherwise its steps are only counted.
-    pub(crate) is_kept: bool,
+    is_kept: bool,
     bytes: usize,
 }
 
 impl Trace {
+    pub(crate) fn new(is_kept: bool) -> Trace {
+        Trace { is_kept, ..Trace::default() }
+    }
+
     /// Returns the number of the step.
     pub(crate) fn push(&mut self, at: Duration, place: Place, what: What<'static, Foreign>) -> u64 {
         if self.is_kept && self.steps.len() < MOST_STEPS && self.bytes < MOST_BYTES {

@@ -97,7 +97,7 @@ impl Workload for Txn {
                 Verdict::NoAnomalyFound if !self.has_lists => {
                     findings
                         .unknown
-                        .push(format!("the search for an order of writes that is {model} passed its limits"));
+                        .push(format!("the search for an order of writes that is {stronger} passed its limits"));
                 }
                 Verdict::Holds | Verdict::NoAnomalyFound => {}
             }

@@ -1,6 +1,6 @@
 //! A right log is valid, and each kind of error is found.
 use serde_json::{Value, json};
-use synod_lab_maelstrom::{Judged, workloads::Name};
+use synod_lab_maelstrom::{Judged, Timing, workloads::Name};
 
 use crate::node::{Node, doubted, invalid, list, run, test, unknown, valid};
 
@@ -132,6 +132,22 @@ fn logs_that_cannot_be_read_at_the_end_are_not_valid() {
         }
     });
     unknown(&judged, "the final polls failed");
+}
+
+/// The final polls begin at second 14.
+#[test]
+fn the_final_polls_go_on_for_ten_seconds() {
+    let mut test = test(Name::Kafka, 1);
+    test.timing = Timing::Seeded;
+    let hides_until = |second: u64| {
+        run(&test, move |node| {
+            let reply = answer(node);
+            let hides = node.kind() == "poll" && (1..second).contains(&node.now.as_secs());
+            node.reply(if hides { json!({"msgs": {}}) } else { reply });
+        })
+    };
+    valid(&hides_until(24));
+    invalid(&hides_until(25), "unseen message");
 }
 
 #[test]
