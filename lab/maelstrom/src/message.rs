@@ -58,7 +58,8 @@ impl Message {
         let fields: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_str(line).unwrap_or_default();
         fields.iter().all(|(name, value)| match &**name {
             "id" => value.get().parse::<i64>().is_ok(),
-            name => ["src", "dest", "body"].contains(&name),
+            // A stepped node may send its input's envelope back, which has no such key under Maelstrom.
+            name => ["src", "dest", "body", "synod"].contains(&name),
         })
     }
 
