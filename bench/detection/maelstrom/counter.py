@@ -2,10 +2,10 @@
 
 from collections.abc import Callable
 
-from planted import chosen
+import planted
 from synod_node import Message, Node
 
-BUG = chosen("lost-update", "stale-sum")
+BUG = planted.chosen("lost-update", "stale-sum")
 
 
 class Counter(Node):

@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from planted import chosen
+import planted
 from synod_node import Message, Node
 
-BUG = chosen("sends-once", "memory-only")
+BUG = planted.chosen("sends-once", "memory-only")
 
 
 class Flood(Node):

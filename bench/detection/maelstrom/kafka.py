@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from planted import chosen
+import planted
 from synod_node import Body, Code, Message, Node
 
-BUG = chosen("retry-appends-twice", "timeout-as-failure", "unclean-takeover", "local-commits")
+BUG = planted.chosen("retry-appends-twice", "timeout-as-failure", "unclean-takeover", "local-commits")
 TIMEOUT_MS = 200
 TRIES = 3
 

@@ -2,12 +2,12 @@
 
 from typing import Any
 
-from planted import chosen
+import planted
 from node import OneTable
 from raft import Command
 from synod_node import Message
 
-BUG = chosen("stale-read", "early-ack", "vote-ignores-log", "commits-old-term", "forgets-vote")
+BUG = planted.chosen("stale-read", "early-ack", "vote-ignores-log", "commits-old-term", "forgets-vote")
 
 
 class Planted(OneTable):

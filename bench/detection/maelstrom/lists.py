@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from planted import chosen
+import planted
 from synod_node import Code, Error, Message, Node
 
-BUG = chosen("write-skew", "read-skew", "no-rollback")
+BUG = planted.chosen("write-skew", "read-skew", "no-rollback")
 
 
 class Lists(Node):

@@ -3,10 +3,10 @@
 import sys
 from pathlib import Path
 
-sys.path += [
-    str(Path(__file__).resolve().parents[3] / folder)
-    for folder in ("lab/maelstrom/python", "teaching/open/open-raft/python")
-]
+ROOT = Path(__file__).resolve().parents[3]
+sys.path += [str(ROOT / "lab/maelstrom/python"), str(ROOT / "teaching/open/open-raft/python")]
+# The folders of the lab must not gain files.
+sys.dont_write_bytecode = True
 
 
 def chosen(*bugs: str) -> str:

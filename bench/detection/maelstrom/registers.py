@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from planted import chosen
+import planted
 from synod_node import Message, Node
 
-BUG = chosen("write-by-write")
+BUG = planted.chosen("write-by-write")
 
 
 class Registers(Node):
