@@ -58,10 +58,11 @@ pub struct Report {
 }
 
 impl Judged {
-    /// Returns the time at which the last of the calls ended that show the first violation.
+    /// Returns the time of the last reply to the calls that show the first violation. Timeouts count only if there is no reply.
     pub(crate) fn violated_at(&self) -> Option<Duration> {
         let calls = self.findings.violations.first()?.calls.iter();
-        calls.filter_map(|call| Some(self.run.calls.get(*call)?.ended)).max()
+        let calls = calls.filter_map(|call| self.run.calls.get(*call));
+        calls.max_by_key(|call| (call.reply.is_some(), call.ended)).map(|call| call.ended)
     }
 
     /// Names the failure, so that another run can be compared with it. Floods and missing programs are not worth repeating.
