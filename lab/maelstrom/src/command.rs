@@ -25,7 +25,7 @@ pub struct MaelstromArgs {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a workload against a program, with fault injection, and check the history
-    Test(TestArgs),
+    Test(Box<TestArgs>),
     /// Model-check a program of the stepped mode: try every order of its messages, timers and faults
     Check(check::CheckArgs),
 }

@@ -179,6 +179,7 @@ pub(super) struct TestArgs {
     #[arg(long, aliases = ["no-ssh", "strict-host-key-checking", "leave-db-running"])]
     logging_json: bool,
 
+    /// Has no effect
     #[arg(long, aliases = ["password", "ssh-private-key"], hide = true)]
     username: Option<String>,
 }
