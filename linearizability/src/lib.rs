@@ -42,8 +42,8 @@
 //!
 //! Of transactions on several objects [`transactions`] says which isolation level they have.
 pub use synod_linearizability_core::{
-    Alarm, Call, Checked, Model, Monitor, Options, OrderError, check, check_how_far, check_model, generate,
-    html, model, verify, verify_model,
+    Alarm, Call, Checked, Model, Monitor, Options, OrderError, PendingCall, Recorder, Rejection, check,
+    check_how_far, check_model, generate, html, model, verify, verify_model,
 };
 #[doc(hidden)]
 pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion};

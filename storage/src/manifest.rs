@@ -50,11 +50,24 @@ impl Manifest {
         self.remove_unused(files)
     }
 
+    /// Removes what a failed flush, compaction or recovery has left behind. Those files may be what fills the disk.
+    pub(crate) fn make_room(&self, files: &Files, names: &[String]) -> Result<()> {
+        if self.unused(names).next().is_none() {
+            return Ok(());
+        }
+        // A killed process may have left this manifest's name unsynced, and the manifest before it needs its files.
+        files.sync()?;
+        self.remove_unused(files)
+    }
+
     fn remove_unused(&self, files: &Files) -> Result<()> {
+        self.unused(&files.names()?).try_for_each(|name| files.remove(name))
+    }
+
+    fn unused<'a>(&self, names: &'a [String]) -> impl Iterator<Item = &'a String> {
         let tables = self.runs.iter().flat_map(|(_, tables)| tables).map(|table| table.number);
         let used: BTreeSet<u64> = tables.chain(self.logs.iter().map(|log| log.number)).collect();
-        let is_unused = |name: &&String| files::number(name).is_some_and(|number| !used.contains(&number));
-        files.names()?.iter().filter(is_unused).try_for_each(|name| files.remove(name))
+        names.iter().filter(move |name| files::number(name).is_some_and(|number| !used.contains(&number)))
     }
 
     fn encode(&self) -> Vec<u8> {

@@ -54,9 +54,9 @@ fn recover(mut files: Files, options: Options) -> Result<Tree, Error> {
     }
 
     let mut levels = Levels { runs: Vec::new(), options, bytes_written: 0 };
-    for (level, ids) in manifest.runs {
+    for &(level, ref ids) in &manifest.runs {
         let mut tables = Vec::new();
-        for id in ids {
+        for &id in ids {
             tables.push(Table::open(files.open_existing(&files::name(id.number, TABLE), &names)?, id)?);
         }
         levels.runs.push(Run { level, tables });
@@ -69,6 +69,8 @@ fn recover(mut files: Files, options: Options) -> Result<Tree, Error> {
         let file = files.open_existing(&files::name(id.number, LOG), &names)?;
         next_sequence = wal::replay(&file, id, required, &mut memtable)?;
     }
+    // A damaged tree has failed by now, and keeps all its files for a repair.
+    manifest.make_room(&files, &names)?;
     levels.merge(&mut files, &Job::FLUSH, Some(&memtable), &[])?;
 
     let wal = Wal::create(&mut files, next_sequence)?;

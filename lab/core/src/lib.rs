@@ -95,7 +95,7 @@ pub use simulated::{
 #[cfg(feature = "proptest")]
 pub use strategy::sample;
 pub use subject::Subject;
-pub use synod_linearizability::{DataType, Op, Operation, Output, transactions};
+pub use synod_linearizability::{self as linearizability, DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
 pub use synod_simulator::{
     self as simulator, ClientCall, Disagreement, Draws, Fault, Group, Repeat, Sometimes, Tally, Tolerance,

@@ -74,7 +74,27 @@ type Row = (usize, usize, u64, Option<u64>, String, usize, Option<u64>, Option<u
 /// # Errors
 /// Those of `out`.
 pub fn write(out: &mut impl io::Write, title: &str, history: &History, verdict: &Verdict) -> io::Result<()> {
-    let page = page(title, history, verdict);
+    write_labelled(out, title, history, verdict, &|number| label(history, number))
+}
+
+/// Gives an operation's text, and the number by which the verdict's reason names it.
+pub(crate) type Label<'a> = &'a dyn Fn(usize) -> (String, usize);
+
+pub(crate) fn label(history: &History, number: usize) -> (String, usize) {
+    let Operation { key, op, returned, .. } = history.operation(number);
+    let on = key.map_or(String::new(), |key| format!("{key}: "));
+    let answer = returned.map_or("?".to_owned(), |returned| returned.output.to_string());
+    (format!("{on}{op} → {answer}"), history.line(number))
+}
+
+pub(crate) fn write_labelled(
+    out: &mut impl io::Write,
+    title: &str,
+    history: &History,
+    verdict: &Verdict,
+    text_of: Label<'_>,
+) -> io::Result<()> {
+    let page = page(title, history, verdict, text_of);
     let json = serde_json::to_string(&page)?;
     let [before, middle, after, end] = PARTS;
     out.write_all(before.as_bytes())?;
@@ -95,7 +115,7 @@ const PARTS: [&str; 4] = [
     "</script>\n</html>\n",
 ];
 
-fn page<'a>(title: &'a str, history: &History, verdict: &Verdict) -> Page<'a> {
+fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label<'_>) -> Page<'a> {
     let (word, reason, order) = match verdict {
         Verdict::Linearizable { order } => {
             ("linearizable", "An order explains every answer.".to_owned(), &order[..])
@@ -122,10 +142,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict) -> Page<'a> {
         let operation = history.operation(number);
         let lane = clients.binary_search(&operation.client).unwrap_or_default();
         let label = operation.key.as_ref().map_or(String::new(), ToString::to_string);
-        let on = operation.key.as_ref().map_or(String::new(), |key| format!("{key}: "));
-        let answer =
-            operation.returned.as_ref().map_or("?".to_owned(), |returned| returned.output.to_string());
-        let text = format!("{on}{} → {answer}", operation.op);
+        let (text, line) = text_of(number);
         let place = moments.get(&number);
         (
             lane,
@@ -133,7 +150,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict) -> Page<'a> {
             operation.call - first,
             operation.returned.as_ref().map(|returned| returned.at - first),
             text,
-            history.line(number),
+            line,
             place.map(|(moment, _)| *moment - first),
             place.map(|(_, place)| *place),
         )

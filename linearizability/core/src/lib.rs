@@ -20,6 +20,7 @@ pub mod html;
 
 mod custom;
 mod monitor;
+mod recorder;
 pub mod generate;
 
 // The weaker models build on this. What is hidden from the docs is for them, and may change with any version.
@@ -31,6 +32,7 @@ pub use custom::{Call, check_model, verify_model};
 pub use model::Model;
 pub use monitor::{Alarm, Monitor};
 pub use options::Options;
+pub use recorder::{PendingCall, Recorder, Rejection};
 pub use synod_linearizability_histories::{
     DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Return,
     UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,

@@ -13,6 +13,7 @@ mod logs;
 mod long;
 mod malformed;
 mod monitor;
+mod recorder;
 mod random;
 mod recorded;
 mod spellings;

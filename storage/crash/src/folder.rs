@@ -1,7 +1,7 @@
 //! A folder in memory that counts file operations, and injects a fault into one of them.
 use std::{
     borrow::Cow,
-    io,
+    fmt, fs, io,
     ops::Range,
     panic,
     path::Path,
@@ -9,17 +9,18 @@ use std::{
     thread,
 };
 
-use synod_runtime_log::segment::SECTOR;
-
 use crate::{
     File, Folder, Rng,
-    disk::{Content, Disk, NameChange},
+    content::Content,
+    disk::{Disk, Kept, NameChange},
 };
 
-/// Each unsynced write keeps a copy of its file, so files must be small.
+/// Each power failure copies the files that have unsynced changes, so files must be small.
 const MAX_FILE_BYTES: usize = 16 << 20;
 /// The tester takes a call of the store with this many file operations for an endless loop.
 const MAX_OPERATIONS: usize = 100_000;
+/// A store may wait for space, so the tester frees the disk after it has refused so many writes of one call.
+const MAX_REFUSALS: usize = 100;
 
 /// A simulated [`Folder`], as one process sees it. Clones are handles to the same folder.
 #[derive(Clone, Debug, Default)]
@@ -42,6 +43,13 @@ pub(crate) struct State {
     pub(crate) plan: Option<(Fault, usize, u64)>,
     /// For each operation so far, whether it changes the disk.
     pub(crate) changes: Vec<bool>,
+    /// The numbers of the operations so far that make a file longer.
+    pub(crate) growths: Vec<usize>,
+    /// The number of the operation that is to fill the disk, and a seed for how much of it fits.
+    pub(crate) fills: Option<(usize, u64)>,
+    /// Whether a full disk has refused an operation.
+    pub(crate) is_full: bool,
+    refusals: usize,
     /// A description of the operation that the fault has hit.
     pub(crate) hit: Option<String>,
     pub(crate) is_dead: bool,
@@ -55,7 +63,7 @@ impl SimFolder {
     /// Returns a copy of the folder as a power failure leaves it. The seed decides which unsynced changes survive.
     pub fn after_power_failure(&self, seed: u64) -> SimFolder {
         let mut disk = self.state().disk.clone();
-        disk.lose_power(&mut Rng::new(seed));
+        disk.lose_power(Kept::Drawn, false, &mut Rng::new(seed));
         SimFolder::with(disk)
     }
 
@@ -63,6 +71,37 @@ impl SimFolder {
     pub fn inject(&self, fault: Fault, operation: usize, seed: u64) {
         let state = &mut *self.state();
         state.plan = Some((fault, state.changes.len().saturating_add(operation), seed));
+    }
+
+    /// Limits the sum of the files' lengths. A write beyond it writes what fits, and fails with [`io::ErrorKind::StorageFull`].
+    pub fn set_capacity(&self, bytes: Option<usize>) {
+        self.state().disk.capacity = bytes;
+    }
+
+    /// Writes the files, as reads see them, to a new folder of the operating system.
+    ///
+    /// # Errors
+    /// The folder exists already or cannot be written, or a file's name is a path.
+    pub fn save(&self, folder: impl AsRef<Path>) -> io::Result<()> {
+        let (folder, disk) = (folder.as_ref(), &self.state().disk);
+        if let Some(name) =
+            disk.names.keys().find(|name| Path::new(&***name).file_name() != Some(name.as_ref().as_ref()))
+        {
+            return Err(io::Error::other(format!(
+                "cannot save {name:?}: give the file a name that is not a path"
+            )));
+        }
+        let said = |error: io::Error| {
+            io::Error::new(error.kind(), format!("cannot save to a new folder {folder:?}: {error}"))
+        };
+        folder
+            .parent()
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| fs::create_dir(folder))
+            .map_err(said)?;
+        disk.names.iter().try_for_each(|(name, &file)| {
+            fs::write(folder.join(&**name), &disk.files[file].bytes).map_err(said)
+        })
     }
 
     pub(crate) fn with(disk: Disk) -> SimFolder {
@@ -74,13 +113,14 @@ impl SimFolder {
     }
 
     pub(crate) fn begin_call(&self) {
-        self.state().budget = Some(MAX_OPERATIONS);
+        let state = &mut *self.state();
+        (state.budget, state.refusals) = (Some(MAX_OPERATIONS), 0);
     }
 
     /// Counts an operation and runs its effect. The effect gets random numbers if the operation is to fail with an I/O error.
     fn operation<T>(
         &self,
-        (verb, name): (&str, &str),
+        what: fmt::Arguments<'_>,
         changes: bool,
         effect: impl FnOnce(&mut Disk, Option<Rng>) -> io::Result<T>,
     ) -> io::Result<T> {
@@ -103,7 +143,7 @@ impl SimFolder {
         let Some((fault, _, seed)) = state.plan.filter(|plan| plan.1 == number) else {
             return effect(&mut state.disk, None);
         };
-        state.hit = Some(format!("{verb} {name}"));
+        state.hit = Some(what.to_string());
         state.is_dead = fault != Fault::IoError;
         let mut rng = Rng::new(seed);
         if !state.is_dead && rng.below(3) > 0 {
@@ -113,7 +153,7 @@ impl SimFolder {
     }
 
     fn move_name(&self, verb: &str, from: &str, to: Option<&str>) -> io::Result<()> {
-        self.operation((verb, from), true, |disk, _| {
+        self.operation(format_args!("{verb} {from}"), true, |disk, _| {
             let file = *disk.names.get(from).ok_or(io::ErrorKind::NotFound)?;
             disk.change_name(NameChange { file, from: Some(from.into()), to: to.map(Arc::from) });
             Ok(())
@@ -127,14 +167,15 @@ impl Folder for SimFolder {
     }
 
     fn names(&self) -> io::Result<Vec<String>> {
-        self.operation(("list", "the folder"), false, |disk, _| {
+        self.operation(format_args!("list the folder"), false, |disk, _| {
             Ok(disk.names.keys().map(|name| String::from(&**name)).collect())
         })
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
         let is_new = !self.state().disk.names.contains_key(name);
-        let file = self.operation((if is_new { "create" } else { "open" }, name), is_new, |disk, _| {
+        let verb = if is_new { "create" } else { "open" };
+        let file = self.operation(format_args!("{verb} {name}"), is_new, |disk, _| {
             if !disk.names.contains_key(name) {
                 disk.change_name(NameChange { file: disk.files.len(), from: None, to: Some(name.into()) });
                 disk.files.push(Arc::default());
@@ -153,7 +194,7 @@ impl Folder for SimFolder {
     }
 
     fn sync(&self) -> io::Result<()> {
-        self.operation(("sync", "the folder"), true, |disk, _| {
+        self.operation(format_args!("sync the folder"), true, |disk, _| {
             disk.sync_names();
             Ok(())
         })
@@ -167,54 +208,77 @@ struct Handle {
 }
 
 impl Handle {
+    /// Changes the file up to the offset `end`. On a full disk the effect gets a lower offset, and the operation fails.
     fn change(
         &self,
-        verb: &str,
+        what: fmt::Arguments<'_>,
         end: usize,
-        effect: impl FnOnce(&mut Content, Option<Rng>),
+        effect: impl FnOnce(&mut Content, usize, Option<Rng>),
     ) -> io::Result<()> {
         if end > MAX_FILE_BYTES {
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, "a simulated file holds at most 16 MiB"));
         }
-        self.folder.operation((verb, &self.name), true, |disk, failing| {
-            effect(Arc::make_mut(&mut disk.files[self.file]), failing);
-            Ok(())
+        let fits = self.room(what, end);
+        self.folder.operation(what, true, |disk, failing| {
+            effect(Arc::make_mut(&mut disk.files[self.file]), fits, failing);
+            if fits < end { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
         })
+    }
+
+    /// Returns the offset, at most `end`, up to which the next operation finds space.
+    fn room(&self, what: fmt::Arguments<'_>, end: usize) -> usize {
+        let state = &mut *self.folder.state();
+        let (length, number) = (state.disk.files[self.file].bytes.len(), state.changes.len());
+        if end <= length || state.is_paused || state.is_dead {
+            return end;
+        }
+        state.growths.push(number);
+        if let Some((_, seed)) = state.fills.filter(|fills| fills.0 == number) {
+            state.disk.capacity = Some(state.disk.used() + Rng::new(seed).below(end - length));
+        }
+        let free = state.disk.capacity.map_or(usize::MAX, |most| most.saturating_sub(state.disk.used()));
+        if free < end - length {
+            state.hit.get_or_insert_with(|| what.to_string());
+            (state.is_full, state.refusals) = (true, state.refusals + 1);
+            state.disk.capacity.take_if(|_| state.budget.is_some() && state.refusals >= MAX_REFUSALS);
+        }
+        length + free.min(end - length)
     }
 }
 
 impl File for Handle {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
-        self.folder.operation(("read", &self.name), false, |disk, _| {
+        self.folder.operation(format_args!("read {} at {range:?}", self.name), false, |disk, _| {
             let bytes = &disk.files[self.file].bytes;
             Ok(bytes.get(range.start..range.end.min(bytes.len())).unwrap_or_default().to_vec().into())
         })
     }
 
     fn write(&mut self, at: usize, new: &[u8]) -> io::Result<()> {
-        self.change("write", at.saturating_add(new.len()), |content, failing| {
+        let end = at.saturating_add(new.len());
+        let what = format_args!("write {} at {at}..{end}", self.name);
+        self.change(what, if new.is_empty() { 0 } else { end }, |content, fits, failing| {
+            let new = &new[..fits.saturating_sub(at)];
             let new = failing.map_or(new, |mut rng| &new[..rng.below(new.len() + 1)]);
             if !new.is_empty() {
-                content.dirty(at..at + new.len());
-                let bytes = content.change();
-                bytes.resize(bytes.len().max(at + new.len()), 0);
-                bytes[at..at + new.len()].copy_from_slice(new);
+                content.write(at, new);
             }
         })
     }
 
     fn cut(&mut self, at: usize) -> io::Result<()> {
-        self.change("cut", at, |content, _| {
-            content.dirty(at.next_multiple_of(SECTOR)..usize::MAX);
-            content.change().resize(at, 0);
+        self.change(format_args!("cut {} at {at}", self.name), at, |content, fits, _| {
+            if fits == at {
+                content.cut(at);
+            }
         })
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.change("sync", 0, |content, failing| match failing {
+        self.change(format_args!("sync {}", self.name), 0, |content, _, failing| match failing {
             // A kernel may drop the pages that it could not write, so a second sync does not bring them back.
             Some(mut rng) => content.fail_sync(&mut rng),
-            None => content.sync(),
+            None => content.changes.clear(),
         })
     }
 }

@@ -2,11 +2,12 @@
 mod subject;
 pub use subject::{Durability, Error, Subject};
 mod tester;
-pub use tester::{Failure, Report, Tester};
+pub use tester::{Counterexample, CrashTest, Failure, Report, Tester};
 mod run;
 mod folder;
 pub use folder::{Fault, SimFolder};
 mod disk;
+mod content;
 mod rng;
 pub use rng::Rng;
 

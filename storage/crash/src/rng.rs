@@ -20,4 +20,36 @@ impl Rng {
     pub fn below(&mut self, end: usize) -> usize {
         ((u128::from(self.next_u64()) * end as u128) >> 64) as usize
     }
+
+    /// Returns all items, or a random choice of `most`.
+    pub(crate) fn sample<T>(&mut self, mut items: Vec<T>, most: usize) -> Vec<T> {
+        while items.len() > most {
+            items.swap_remove(self.below(items.len()));
+        }
+        items
+    }
+
+    pub(crate) fn bias(&mut self) -> Bias {
+        [Bias::Oldest, Bias::Newest, Bias::MostlyNewest, Bias::Any][self.below(4)]
+    }
+}
+
+/// Independent draws would almost never keep or lose all sectors of a file, and many bugs need just that.
+#[derive(Clone, Copy)]
+pub(crate) enum Bias {
+    Oldest,
+    Newest,
+    MostlyNewest,
+    Any,
+}
+
+impl Bias {
+    pub(crate) fn pick(self, rng: &mut Rng, newest: usize) -> usize {
+        match self {
+            Bias::Oldest => 0,
+            Bias::Newest => newest,
+            Bias::MostlyNewest if rng.below(2) == 0 => newest,
+            Bias::MostlyNewest | Bias::Any => rng.below(newest + 1),
+        }
+    }
 }

@@ -4,7 +4,10 @@ use std::{
     rc::Rc,
 };
 
-use crate::{Durability, Error, Fault, Rng, SimFolder, Subject, disk::Disk};
+use crate::{
+    Durability, Error, Fault, Rng, SimFolder, Subject,
+    disk::{Disk, Kept},
+};
 
 /// A workload between two processes. The tester copies it to try several futures.
 pub(crate) struct Run<'a, S: Subject> {
@@ -12,7 +15,7 @@ pub(crate) struct Run<'a, S: Subject> {
     ops: &'a [S::Op],
     /// The index of the next operation.
     next: usize,
-    disk: Disk,
+    pub(crate) disk: Disk,
     /// The states that recovery may find: the last durable one first, and then one for each later operation.
     allowed: Vec<Rc<S::Model>>,
     /// The crashes so far, in words.
@@ -25,6 +28,17 @@ pub(crate) struct Trace {
     pub(crate) changes: Vec<bool>,
     /// The number of operations that recovery took.
     pub(crate) recovery: usize,
+    /// The numbers of the operations that make a file longer.
+    pub(crate) growths: Vec<usize>,
+    /// The process has ended with a power failure, and the caller must call [`Run::lose_power`].
+    pub(crate) has_lost_power: bool,
+}
+
+/// A fault, and the number of its file operation.
+#[derive(Clone, Copy)]
+pub(crate) enum Event {
+    Fault(Fault, usize),
+    FullDisk(usize),
 }
 
 impl<'a, S: Subject> Run<'a, S> {
@@ -43,10 +57,12 @@ impl<'a, S: Subject> Run<'a, S> {
 
     /// Runs one process: it recovers, and goes on with the workload. The power fails after its last operation, unless the fault has
     /// ended it before. An error says which promise the store has broken.
-    pub(crate) fn process(&mut self, fault: Option<(Fault, usize)>, rng: &mut Rng) -> Result<Trace, String> {
+    pub(crate) fn process(&mut self, event: Option<Event>, rng: &mut Rng) -> Result<Trace, String> {
         let folder = SimFolder::with(std::mem::take(&mut self.disk));
-        if let Some((fault, at)) = fault {
-            folder.inject(fault, at, rng.next_u64());
+        match event {
+            Some(Event::Fault(fault, at)) => folder.inject(fault, at, rng.next_u64()),
+            Some(Event::FullDisk(at)) => folder.state().fills = Some((at, rng.next_u64())),
+            None => {}
         }
         let (mut recovery, mut place) = (0, None);
         let mut store: Option<S::Store> = None;
@@ -65,33 +81,33 @@ impl<'a, S: Subject> Run<'a, S> {
         });
         let state = std::mem::take(&mut *folder.state());
         self.disk = state.disk;
-        let fault = fault.filter(|_| state.hit.is_some()).map(|(fault, _)| fault);
+        let planned = state.plan.filter(|_| state.hit.is_some()).map(|(fault, ..)| fault);
+        let fault = planned.or(state.is_full.then_some(Fault::IoError));
         if let (Some(fault), Some(hit)) = (fault, state.hit) {
             let what = match fault {
                 Fault::PowerFailure => "the power fails before",
                 Fault::Kill => "the process is killed before",
+                Fault::IoError if state.is_full => "the disk is too full for",
                 Fault::IoError => "an I/O error hits",
             };
             let place = place.map_or("recovery".into(), |index| format!("operation {}", index + 1));
             self.story.push(format!("in {place}, {what}: {hit}").into());
         }
+        let has_lost_power =
+            fault == Some(Fault::PowerFailure) || (fault != Some(Fault::Kill) && ended.is_ok());
         match (ended, fault) {
             // A real process would have done nothing after its crash, so its last result does not count.
-            (_, Some(Fault::PowerFailure)) => self.lose_power(rng),
-            (_, Some(Fault::Kill)) => {}
+            (_, Some(Fault::PowerFailure | Fault::Kill)) => {}
             (Err(Error::Wrong(what)), _) => return Err(what),
             (Err(Error::Store(what)), None) => return Err(format!("an error without a fault: {what}")),
             (Err(_), Some(Fault::IoError)) => self.story.push("the process restarts".into()),
-            (Ok(()), _) => {
-                self.story.push("the power fails while the store is idle".into());
-                self.lose_power(rng);
-            }
+            (Ok(()), _) => self.story.push("the power fails while the store is idle".into()),
         }
-        Ok(Trace { changes: state.changes, recovery })
+        Ok(Trace { changes: state.changes, recovery, growths: state.growths, has_lost_power })
     }
 
-    fn lose_power(&mut self, rng: &mut Rng) {
-        let lost = self.disk.lose_power(rng);
+    pub(crate) fn lose_power(&mut self, kept: Kept, has_garbage: bool, rng: &mut Rng) {
+        let lost = self.disk.lose_power(kept, has_garbage, rng);
         if !lost.is_empty() {
             self.story.push(format!("the disk loses {}", lost.join(", ")).into());
         }
@@ -130,7 +146,7 @@ impl<'a, S: Subject> Run<'a, S> {
                 _ if folder.state().is_dead => return Ok(()),
                 Ok(Durability::Synced) => (self.allowed, model) = (vec![after.clone()], after),
                 Ok(Durability::Unsynced) => model = after,
-                // After one I/O error the program goes on. A store that keeps refusing is restarted.
+                // After an I/O error the program goes on. A store that keeps refusing is restarted.
                 Err(Error::Store(_)) if errors < 2 && folder.state().hit.is_some() => {
                     errors += 1;
                     model = self.expect(store, folder, &[model, after])?;

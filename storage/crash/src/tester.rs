@@ -1,7 +1,11 @@
 //! Tries each fault at each file operation of a workload, and shrinks a workload that fails.
 use std::{fmt, ops::Range};
 
-use crate::{Fault, Rng, Subject, run::Run};
+use crate::{
+    Fault, Rng, SimFolder, Subject,
+    disk::Kept,
+    run::{Event, Run, Trace},
+};
 
 /// A shorter workload draws other losses, so shrinking gives it several tries to fail: about as many as make up this many operations.
 const SHRINK_OPS: usize = 40;
@@ -21,7 +25,26 @@ impl Default for Tester {
     }
 }
 
-/// The faults that a store has survived.
+/// A [`Tester`] with further settings. Its failures come with the disk's image.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct CrashTest {
+    pub tester: Tester,
+    /// At each place, the tester tries up to so many losses of whole changes, and as many of one sector. The default is 32.
+    pub losses: usize,
+    /// Whether [`Fault::IoError`] includes a disk that stays full. The default is true.
+    pub full_disk: bool,
+    /// Whether a lost append may leave garbage instead of zeros. The default is false, because many file systems rule that out.
+    pub garbage: bool,
+}
+
+impl From<Tester> for CrashTest {
+    fn from(tester: Tester) -> CrashTest {
+        CrashTest { tester, losses: 32, full_disk: true, garbage: false }
+    }
+}
+
+/// The places at which a store has survived a fault. A place counts once, however many losses were tried there, and full disks do not count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub power_failures: u64,
@@ -42,20 +65,22 @@ pub struct Failure<Op> {
     pub problem: String,
 }
 
+/// A [`Failure`], and the files with which it happens.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Counterexample<Op> {
+    pub failure: Box<Failure<Op>>,
+    /// The folder as the failing process found it. [`SimFolder::save`] writes it to real files.
+    pub image: SimFolder,
+}
+
 impl Tester {
     /// Generates a workload for each seed and tests it.
     ///
     /// # Errors
     /// The store has broken a promise. The same seed gives the same failure.
     pub fn check<S: Subject>(&self, subject: &S, seeds: Range<u64>) -> Result<Report, Failure<S::Op>> {
-        let mut report = Report::default();
-        for seed in seeds {
-            let mut rng = Rng::new(seed);
-            let ops: Vec<_> = (0..self.ops).map(|_| subject.generate(&mut rng)).collect();
-            self.explore(subject, &ops, seed, &mut rng, &mut report)
-                .map_err(|it| self.shrink(subject, it))?;
-        }
-        Ok(report)
+        CrashTest::from(self.clone()).check(subject, seeds).map_err(|found| *found.failure)
     }
 
     /// Tests one given workload, with other losses for each seed. This keeps a [`Failure`] as a regression test.
@@ -68,10 +93,38 @@ impl Tester {
         ops: &[S::Op],
         seeds: Range<u64>,
     ) -> Result<Report, Failure<S::Op>> {
+        CrashTest::from(self.clone()).check_ops(subject, ops, seeds).map_err(|found| *found.failure)
+    }
+}
+
+impl CrashTest {
+    /// Does what [`Tester::check`] does, with these settings.
+    ///
+    /// # Errors
+    /// The store has broken a promise.
+    pub fn check<S: Subject>(&self, subject: &S, seeds: Range<u64>) -> Result<Report, Counterexample<S::Op>> {
         let mut report = Report::default();
         for seed in seeds {
-            self.explore(subject, ops, seed, &mut Rng::new(seed), &mut report)?;
+            let mut rng = Rng::new(seed);
+            let ops: Vec<_> = (0..self.tester.ops).map(|_| subject.generate(&mut rng)).collect();
+            self.explore(subject, &ops, seed, &mut rng, &mut report)
+                .map_err(|it| self.shrink(subject, it))?;
         }
+        Ok(report)
+    }
+
+    /// Does what [`Tester::check_ops`] does, with these settings.
+    ///
+    /// # Errors
+    /// The store has broken a promise.
+    pub fn check_ops<S: Subject>(
+        &self,
+        subject: &S,
+        ops: &[S::Op],
+        mut seeds: Range<u64>,
+    ) -> Result<Report, Counterexample<S::Op>> {
+        let mut report = Report::default();
+        seeds.try_for_each(|seed| self.explore(subject, ops, seed, &mut Rng::new(seed), &mut report))?;
         Ok(report)
     }
 
@@ -82,21 +135,42 @@ impl Tester {
         seed: u64,
         rng: &mut Rng,
         report: &mut Report,
-    ) -> Result<(), Failure<S::Op>> {
-        let process = |run: &mut Run<'_, S>, fault, rng: &mut Rng| {
-            run.process(fault, rng).map_err(|problem| {
+    ) -> Result<(), Counterexample<S::Op>> {
+        let start = |run: &mut Run<'_, S>, event, rng: &mut Rng| {
+            let found = run.disk.clone();
+            run.process(event, rng).map_err(|problem| {
                 let story = run.story.iter().map(|line| String::from(&**line)).collect();
-                Failure { seed, ops: ops.to_vec(), story, problem }
+                let failure = Box::new(Failure { seed, ops: ops.to_vec(), story, problem });
+                Counterexample { failure, image: SimFolder::with(found) }
             })
         };
+        // Runs a process. If the power fails, each systematic loss may get a recovery of its own, and the run goes on with a random loss.
+        let crash = |run: &mut Run<'_, S>, event, tries_all: bool, rng: &mut Rng| {
+            let trace: Trace = start(run, event, rng)?;
+            if trace.has_lost_power {
+                let is_drawn = rng.below(3) > 0;
+                let losses =
+                    if tries_all || !is_drawn { run.disk.losses(self.losses, rng) } else { Vec::new() };
+                for &kept in losses.iter().filter(|_| tries_all) {
+                    let mut other = run.fork();
+                    other.end_workload();
+                    other.lose_power(kept, self.garbage && rng.below(2) == 0, rng);
+                    start(&mut other, None, rng)?;
+                }
+                let kept = losses.get(rng.below(losses.len())).filter(|_| !is_drawn).unwrap_or(&Kept::Drawn);
+                run.lose_power(*kept, self.garbage && rng.below(2) == 0, rng);
+            }
+            Ok(trace)
+        };
+        let process = |run: &mut Run<'_, S>, event, rng: &mut Rng| crash(run, event, false, rng);
         let mut clean = Run::new(subject, ops);
-        let trace = process(&mut clean, None, rng)?;
+        let trace = crash(&mut clean, None, true, rng)?;
         process(&mut clean, None, rng)?;
-        for &fault in &self.faults {
+        for &fault in &self.tester.faults {
             // A crash before a read leaves the same disk as a crash before the next change.
             for at in (0..trace.changes.len()).filter(|&at| trace.changes[at] || fault == Fault::IoError) {
                 let mut crashed = Run::new(subject, ops);
-                process(&mut crashed, Some((fault, at)), rng)?;
+                crash(&mut crashed, Some(Event::Fault(fault, at)), fault == Fault::PowerFailure, rng)?;
                 *match fault {
                     Fault::PowerFailure => &mut report.power_failures,
                     Fault::Kill => &mut report.kills,
@@ -116,36 +190,46 @@ impl Tester {
                 crashed.end_workload();
                 for cut in cuts {
                     let mut again = crashed.fork();
-                    process(&mut again, Some((Fault::PowerFailure, cut)), rng)?;
+                    process(&mut again, Some(Event::Fault(Fault::PowerFailure, cut)), rng)?;
                     process(&mut again, None, rng)?;
                     report.in_recovery += 1;
                 }
             }
         }
+        let fills = self.full_disk && self.tester.faults.contains(&Fault::IoError);
+        for &at in trace.growths.iter().filter(|_| fills) {
+            // The second process finds the disk still full, and may refuse to start. The third one must recover.
+            let mut run = Run::new(subject, ops);
+            process(&mut run, Some(Event::FullDisk(at)), rng)?;
+            process(&mut run, None, rng)?;
+            run.disk.capacity = None;
+            run.story.push("the disk has space again".into());
+            process(&mut run, None, rng)?;
+            process(&mut run, None, rng)?;
+        }
         Ok(())
     }
 
     /// Removes ever smaller runs of operations, until no single operation can go.
-    fn shrink<S: Subject>(&self, subject: &S, mut failure: Failure<S::Op>) -> Failure<S::Op> {
-        let mut rng = Rng::new(failure.seed);
-        let mut size = failure.ops.len();
+    fn shrink<S: Subject>(&self, subject: &S, mut found: Counterexample<S::Op>) -> Counterexample<S::Op> {
+        let (seed, mut size) = (found.failure.seed, found.failure.ops.len());
+        let mut rng = Rng::new(seed);
         while size > 0 {
-            let (length, mut start) = (failure.ops.len(), 0);
-            while start < failure.ops.len() {
-                let mut ops = failure.ops.clone();
+            let (length, mut start) = (found.failure.ops.len(), 0);
+            while start < found.failure.ops.len() {
+                let mut ops = found.failure.ops.clone();
                 ops.drain(start..ops.len().min(start + size));
-                let fails =
-                    |_| self.explore(subject, &ops, failure.seed, &mut rng, &mut Report::default()).err();
+                let fails = |_| self.explore(subject, &ops, seed, &mut rng, &mut Report::default()).err();
                 match (0..1 + SHRINK_OPS / (ops.len() + 1)).find_map(fails) {
-                    Some(shorter) => failure = shorter,
+                    Some(shorter) => found = shorter,
                     None => start += size,
                 }
             }
-            if size > 1 || failure.ops.len() == length {
+            if size > 1 || found.failure.ops.len() == length {
                 size /= 2;
             }
         }
-        failure
+        found
     }
 }
 
@@ -165,3 +249,9 @@ impl<Op: fmt::Debug> fmt::Debug for Failure<Op> {
 }
 
 impl<Op: fmt::Debug> std::error::Error for Failure<Op> {}
+
+impl<Op: fmt::Debug> fmt::Debug for Counterexample<Op> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.failure.fmt(out)
+    }
+}

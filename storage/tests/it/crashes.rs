@@ -257,3 +257,20 @@ fn an_io_error_at_any_operation_loses_no_synced_batch_and_gives_no_wrong_answer(
 fn flushes_and_compactions_change_no_answer() {
     check(Tester { ops: 150, faults: Vec::new() }, 24);
 }
+
+#[test]
+fn the_tree_opens_after_its_compaction_has_filled_the_disk() {
+    use synod_storage::Folder;
+    let (folder, options) = (
+        SimFolder::default(),
+        Options { memtable_bytes: 8 << 10, table_bytes: 8 << 10, ..Options::default() },
+    );
+    let mut tree = Tree::open_in(folder.clone(), options.clone()).unwrap();
+    (0..500_u32).for_each(|key| tree.put(key.wrapping_mul(2_654_435_761).to_be_bytes(), [7; 100]).unwrap());
+    tree.flush().unwrap();
+    let length = |name: &String| folder.open(name).unwrap().read(0..usize::MAX).unwrap().len();
+    folder.set_capacity(Some(folder.names().unwrap().iter().map(length).sum::<usize>() * 17 / 10));
+    tree.compact().expect_err("the disk has no room for a second copy");
+    drop(tree);
+    assert_eq!(Tree::open_in(folder, options).unwrap().iter().count(), 500);
+}

@@ -1,4 +1,5 @@
 //! The tests of the simulated folder and of the tester.
 mod folder;
 mod verdicts;
+mod planted;
 mod node_log;

@@ -1,0 +1,170 @@
+//! Records the calls that threads and tasks make, and checks them.
+use std::{
+    fmt::{self, Debug},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use crate::{
+    Call, History, HistoryError, Model, Op, Operation, Options, Output, Return, Value, Verdict, html,
+};
+
+/// Records calls of the built-in data types, or with the `Op` and `Output` of a [`Model`]. Clones share one history.
+///
+/// Calls and answers take their times from one counter under a lock, so the history has their real order without a clock.
+#[derive(Clone, Debug)]
+pub struct Recorder<O = Op, R = Output>(Arc<Mutex<State<O, R>>>);
+
+#[derive(Debug)]
+struct State<O, R> {
+    now: u64,
+    /// Each call with its key. A refused call leaves `None`.
+    calls: Vec<Option<(Call<O, R>, Option<Value>)>>,
+    /// A call takes the number of a client that has its answer, or else a new one.
+    idle_clients: Vec<u64>,
+    clients: u64,
+}
+
+/// A call that waits for its answer. If it is dropped, its outcome is unknown: it may take effect at any later time, or never.
+#[derive(Debug)]
+#[must_use = "without `returned`, the call has an unknown outcome"]
+pub struct PendingCall<O = Op, R = Output>(Recorder<O, R>, usize);
+
+/// A history that is not linearizable, or could not be checked. `Debug` prints the explanation, so that `unwrap` shows it well.
+#[derive(Clone, thiserror::Error)]
+#[error("{explanation}")]
+#[non_exhaustive]
+pub struct Rejection {
+    pub explanation: String,
+    /// The page of [`html::write`]. It is empty if the checker could not take the history.
+    pub html: String,
+}
+
+impl<O, R> Default for Recorder<O, R> {
+    fn default() -> Self {
+        Recorder(Arc::new(Mutex::new(State { now: 0, calls: vec![], idle_clients: vec![], clients: 0 })))
+    }
+}
+
+impl<O, R> Recorder<O, R> {
+    /// Records a call. Do this before the request leaves.
+    pub fn call(&self, op: O) -> PendingCall<O, R> {
+        self.begin(None, op)
+    }
+
+    /// Checks the calls so far against a model of your own.
+    ///
+    /// # Errors
+    /// They are not linearizable, none has an answer, some have keys, or the search has met a bound of `options`.
+    pub fn check_model<M>(&self, model: &M, options: &Options) -> Result<(), Rejection>
+    where
+        M: Model<Op = O, Output = R, State: Send> + Sync,
+        O: Clone + Debug + Send + Sync,
+        R: Clone + Debug + Send + Sync,
+    {
+        let (calls, keys): (Vec<_>, Vec<_>) = self.state().calls.iter().flatten().cloned().unzip();
+        if keys.iter().any(Option::is_some) {
+            return Err(unchecked("a model sees no keys: use `check`, or `call` and `Model::object`"));
+        }
+        // The page takes only clients and times from this history.
+        let times = History::new(calls.iter().map(|call| operation(call, None, Op::Read, |_| Output::Null)));
+        let label = |number: usize| match &calls[number] {
+            Call { op, returned: Some((_, output)), .. } => (format!("{op:?} → {output:?}"), number),
+            Call { op, .. } => (format!("{op:?} → ?"), number),
+        };
+        let verdict = crate::check_model(model, &calls, options).map_err(unchecked)?;
+        judge(&times.map_err(unchecked)?, &verdict, "operation", &label)
+    }
+
+    fn begin(&self, key: Option<Value>, op: O) -> PendingCall<O, R> {
+        let state = &mut *self.state();
+        let client = state.idle_clients.pop().unwrap_or(state.clients + 1);
+        (state.now, state.clients) = (state.now + 1, state.clients.max(client));
+        state.calls.push(Some((Call { client, call: state.now, op, returned: None }, key)));
+        PendingCall(Recorder(self.0.clone()), state.calls.len() - 1)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State<O, R>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Recorder {
+    /// Records a call on the object with this key. Do this before the request leaves.
+    pub fn call_on(&self, key: impl Into<Value>, op: Op) -> PendingCall {
+        self.begin(Some(key.into()), op)
+    }
+
+    /// Returns the calls so far, for other checks or for [`History::to_jsonl`].
+    ///
+    /// # Errors
+    /// The calls and answers fit no built-in data type.
+    pub fn history(&self) -> Result<History, HistoryError> {
+        let calls = &self.state().calls;
+        History::new(
+            calls.iter().flatten().map(|(it, key)| operation(it, key.clone(), it.op.clone(), Output::clone)),
+        )
+    }
+
+    /// Checks the calls so far against the built-in data type that they imply.
+    ///
+    /// # Errors
+    /// They are not linearizable, none has an answer, they fit no data type, or the search has met a bound of `options`.
+    pub fn check(&self, options: &Options) -> Result<(), Rejection> {
+        let history = self.history().map_err(unchecked)?;
+        judge(&history, &crate::check(&history, options), "line", &|number| html::label(&history, number))
+    }
+}
+
+impl<O, R> PendingCall<O, R> {
+    /// Records the answer. Do this after it has arrived.
+    pub fn returned(self, output: R) {
+        let state = &mut *self.0.state();
+        let (call, _) = state.calls[self.1].as_mut().expect("a call ends only once");
+        state.now += 1;
+        call.returned = Some((state.now, output));
+        state.idle_clients.push(call.client);
+    }
+
+    /// Removes a call that certainly had no effect, and never will. A timeout does not show that.
+    pub fn refused(self) {
+        let state = &mut *self.0.state();
+        state.idle_clients.extend(state.calls[self.1].take().map(|(call, _)| call.client));
+    }
+}
+
+fn operation<O, R>(call: &Call<O, R>, key: Option<Value>, op: Op, output: fn(&R) -> Output) -> Operation {
+    let returned = call.returned.as_ref().map(|(at, answer)| Return { at: *at, output: output(answer) });
+    Operation { client: call.client, key, op, call: call.call, returned }
+}
+
+/// `noun` is the word with which the verdict's reason names a call.
+fn judge(history: &History, verdict: &Verdict, noun: &str, label: html::Label<'_>) -> Result<(), Rejection> {
+    let row = |&number: &usize| {
+        let ((text, name), Operation { call, returned, .. }) = (label(number), history.operation(number));
+        let end = returned.map_or("∞)".into(), |end| format!("{}]", end.at));
+        format!("\n  {noun} {name}: {text} [{call}, {end}")
+    };
+    let explanation = match verdict {
+        Verdict::NotLinearizable(it) => {
+            format!("not linearizable: {it}{}", String::from_iter(it.counterexample.iter().map(row)))
+        }
+        Verdict::Linearizable { .. } if history.operations().any(|it| it.returned.is_some()) => return Ok(()),
+        Verdict::Unknown { why, .. } => {
+            format!("not decided: {why}; raise that bound, or record fewer calls")
+        }
+        _ => "not checked: no call has an answer; record each answer with `returned`".into(),
+    };
+    let mut page = Vec::new();
+    html::write_labelled(&mut page, "Recorded calls", history, verdict, label).map_err(unchecked)?;
+    Err(Rejection { explanation, html: String::from_utf8_lossy(&page).into() })
+}
+
+fn unchecked(why: impl fmt::Display) -> Rejection {
+    Rejection { explanation: format!("not checked: {why}"), html: String::new() }
+}
+
+impl Debug for Rejection {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(&self.explanation)
+    }
+}

@@ -1,0 +1,47 @@
+//! The recorder keeps the real order of calls from many threads, and never passes what it has not checked.
+use std::{sync::Mutex, thread};
+
+use synod_linearizability::{Model, Op, Options, Output, Recorder};
+
+/// Hands out the numbers from 0 on.
+struct Tickets;
+
+impl Model for Tickets {
+    type Op = ();
+    type Output = u32;
+    type State = u32;
+
+    fn initial(&self) -> u32 {
+        0
+    }
+
+    fn step(&self, state: &u32, (): &(), output: Option<&u32>, next: &mut Vec<u32>) {
+        next.extend(output.is_none_or(|number| number == state).then_some(state + 1));
+    }
+}
+
+#[test]
+fn threads_share_a_history_that_a_model_checks() {
+    let (recorder, counter) = (Recorder::default(), Mutex::new(0..));
+    let take = || {
+        let call = recorder.call(());
+        let number = counter.lock().unwrap().next().unwrap();
+        call.returned(number);
+    };
+    thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(|| (0..200).for_each(|_| take())))));
+    recorder.check_model(&Tickets, &Options::default()).unwrap();
+    recorder.call(()).returned(799);
+    let rejection = recorder.check_model(&Tickets, &Options::default()).unwrap_err();
+    assert!(rejection.explanation.starts_with("not linearizable") && rejection.html.contains("799"));
+}
+
+#[test]
+fn a_refused_write_has_no_effect_and_no_answer_is_no_verdict() {
+    let recorder = Recorder::default();
+    let explanation = || recorder.check(&Options::default()).unwrap_err().explanation;
+    drop(recorder.call(Op::Write(1.into())));
+    assert!(explanation().starts_with("not checked"));
+    recorder.call(Op::Write(2.into())).refused();
+    recorder.call(Op::Read).returned(Output::Value(2.into()));
+    assert!(explanation().starts_with("not linearizable"));
+}
