@@ -18,11 +18,13 @@ pub struct Recorder<O = Op, R = Output>(Arc<Mutex<State<O, R>>>);
 struct State<O, R> {
     now: u64,
     /// Each call with its key. A refused call leaves `None`.
-    calls: Vec<Option<(Call<O, R>, Option<Value>)>>,
+    calls: Vec<Option<Keyed<O, R>>>,
     /// A call takes the number of a client that has its answer, or else a new one.
     idle_clients: Vec<u64>,
     clients: u64,
 }
+
+type Keyed<O, R> = (Call<O, R>, Option<Value>);
 
 /// A call that waits for its answer. If it is dropped, its outcome is unknown: it may take effect at any later time, or never.
 #[derive(Debug)]
