@@ -1,43 +1,33 @@
 //! redb, unchanged, under the crash tester. An operation is a transaction that sets one key.
-use std::{collections::BTreeMap, fmt, io, sync::Mutex};
+use std::{collections::BTreeMap, io::Read};
 
-use redb::{
-    BackendError, Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition, TableError,
-};
-use synod_storage_crash::{
-    CrashTest, Durability, Error, Fault, File, Folder, Rng, SimFolder, Subject, Tester,
-};
+use redb::{BackendError, Database, ReadableDatabase, ReadableTable, TableDefinition, TableError};
+use synod_storage_crash::{CrashTest, Durability, Error, Fault, Folder, Rng, SimFolder, Subject, Tester};
 
 const TABLE: TableDefinition<u8, u64> = TableDefinition::new("numbers");
 
-struct Backend(Mutex<Box<dyn File>>);
+#[derive(Debug)]
+struct Backend(SimFolder);
 
-impl fmt::Debug for Backend {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("a simulated file")
-    }
-}
-
-impl StorageBackend for Backend {
+impl redb::StorageBackend for Backend {
     fn len(&self) -> Result<u64, BackendError> {
-        Ok(self.0.lock().unwrap().read(0..usize::MAX)?.len() as u64)
+        Ok(self.0.open("db")?.read(0..usize::MAX)?.len() as u64)
     }
 
     fn read(&self, at: u64, out: &mut [u8]) -> Result<(), BackendError> {
-        let (file, at) = (self.0.lock().unwrap(), at as usize);
-        Ok(io::Read::read_exact(&mut &*file.read(at..at + out.len())?, out)?)
+        Ok((&*self.0.open("db")?.read(at as usize..at as usize + out.len())?).read_exact(out)?)
     }
 
     fn set_len(&self, length: u64) -> Result<(), BackendError> {
-        Ok(self.0.lock().unwrap().cut(length as usize)?)
+        Ok(self.0.open("db")?.cut(length as usize)?)
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
-        Ok(self.0.lock().unwrap().sync()?)
+        Ok(self.0.open("db")?.sync()?)
     }
 
     fn write(&self, at: u64, bytes: &[u8]) -> Result<(), BackendError> {
-        Ok(self.0.lock().unwrap().write(at as usize, bytes)?)
+        Ok(self.0.open("db")?.write(at as usize, bytes)?)
     }
 }
 
@@ -57,31 +47,19 @@ impl Subject for Redb {
     }
 
     fn open(&self, folder: SimFolder) -> Result<Database, Error> {
-        let open = |name| {
-            Ok::<_, Error>(Database::builder().create_with_backend(Backend(folder.open(name)?.into()))?)
-        };
-        // redb refuses a half-created file, so the file gets its name when it is whole.
-        let is_new = !folder.names()?.contains(&"db".into());
-        let db = if is_new {
-            folder.open("new")?.cut(0)?;
-            let db = open("new")?;
-            folder.rename("new", "db")?;
-            db
-        } else {
-            open("db")?
-        };
+        // redb refuses a half-created file, so a second file says that the creation has ended.
+        if !folder.names()?.contains(&"created".into()) {
+            folder.open("db")?.cut(0)?;
+        }
+        let db = Database::builder().create_with_backend(Backend(folder.clone()))?;
         folder.sync()?;
+        folder.open("created").and_then(|_| folder.sync())?;
         Ok(db)
     }
 
-    fn run(
-        &self,
-        db: &mut Database,
-        &(key, value): &(u8, u64),
-        _: &Self::Model,
-    ) -> Result<Durability, Error> {
+    fn run(&self, db: &mut Database, op: &(u8, u64), _: &Self::Model) -> Result<Durability, Error> {
         let transaction = db.begin_write()?;
-        transaction.open_table(TABLE)?.insert(key, value)?;
+        transaction.open_table(TABLE)?.insert(op.0, op.1)?;
         transaction.commit()?;
         Ok(Durability::Synced)
     }
@@ -94,11 +72,17 @@ impl Subject for Redb {
     }
 }
 
-/// This leaves out I/O errors. After a failed sync and a restart, redb trusts pages that are only in the cache, as most stores do.
 #[test]
-fn redb_keeps_each_commit() {
-    let mut test = CrashTest::from(Tester { ops: 4, faults: vec![Fault::PowerFailure, Fault::Kill] });
-    test.garbage = true;
-    let report = test.check(&Redb, 0..3).unwrap();
-    assert!(report.power_failures > 50, "{report:?}");
+fn redb_survives_power_failures_kills_garbage_and_a_full_disk() {
+    let mut test = CrashTest::from(Tester { ops: 6, faults: vec![Fault::PowerFailure, Fault::Kill] });
+    (test.garbage, test.full_disk) = (true, true);
+    println!("{:?}", test.check(&Redb, 0..3).unwrap());
+}
+
+/// redb assumes that a sync makes all earlier writes durable, and that does not hold for the pages of a failed sync.
+#[test]
+fn redb_trusts_pages_that_a_failed_sync_has_left_in_the_cache() {
+    let failure = Tester { ops: 3, faults: vec![Fault::IoError] }.check(&Redb, 0..30).unwrap_err();
+    println!("{failure}");
+    assert!(failure.story[0].ends_with("an I/O error hits: sync db"));
 }

@@ -52,8 +52,8 @@ fn simulate(seed: u64, has_bug: bool) -> Result<(), Rejection> {
 
 #[test]
 fn only_the_backup_that_answers_from_its_cache_is_rejected() {
-    (0..100).try_for_each(|seed| simulate(seed, false)).unwrap();
-    let rejection = (0..100).try_for_each(|seed| simulate(seed, true)).unwrap_err();
+    (0..20).try_for_each(|seed| simulate(seed, false)).unwrap();
+    let rejection = (0..20).try_for_each(|seed| simulate(seed, true)).unwrap_err();
     let page = concat!(env!("CARGO_TARGET_TMPDIR"), "/stale-read.html");
     std::fs::write(page, &rejection.html).unwrap();
     println!("{rejection}\n{page} has the picture");

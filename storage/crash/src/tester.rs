@@ -32,7 +32,7 @@ pub struct CrashTest {
     pub tester: Tester,
     /// At each place, the tester tries up to so many losses of whole changes, and as many of one sector. The default is 32.
     pub losses: usize,
-    /// Whether [`Fault::IoError`] includes a disk that stays full. The default is true.
+    /// Whether to try a disk that stays full. By default it comes with [`Fault::IoError`].
     pub full_disk: bool,
     /// Whether a lost append may leave garbage instead of zeros. The default is false, because many file systems rule that out.
     pub garbage: bool,
@@ -40,7 +40,7 @@ pub struct CrashTest {
 
 impl From<Tester> for CrashTest {
     fn from(tester: Tester) -> CrashTest {
-        CrashTest { tester, losses: 32, full_disk: true, garbage: false }
+        CrashTest { losses: 32, full_disk: tester.faults.contains(&Fault::IoError), garbage: false, tester }
     }
 }
 
@@ -196,8 +196,7 @@ impl CrashTest {
                 }
             }
         }
-        let fills = self.full_disk && self.tester.faults.contains(&Fault::IoError);
-        for &at in trace.growths.iter().filter(|_| fills) {
+        for &at in trace.growths.iter().filter(|_| self.full_disk) {
             // The second process finds the disk still full, and may refuse to start. The third one must recover.
             let mut run = Run::new(subject, ops);
             process(&mut run, Some(Event::FullDisk(at)), rng)?;

@@ -9,6 +9,7 @@ enum List {
     NoSync,
     NoSyncOnOpen,
     RetriesSync,
+    RetriesOnce,
     RewritesOnOpen,
     PanicsAtThree,
     NeverEnds,
@@ -44,7 +45,9 @@ impl Subject for List {
         assert!(*self != List::PanicsAtThree || model.len() < 3, "the list is full");
         let mut file = folder.open("list")?;
         while let Err(error) = file.write(model.len() - 1, &[*byte]) {
-            if *self != List::RetriesWrite {
+            if *self == List::RetriesOnce {
+                file.write(model.len() - 1, &[*byte]).expect("errors do not last");
+            } else if *self != List::RetriesWrite {
                 return Err(error.into());
             }
         }
@@ -81,6 +84,7 @@ fn each_bug_is_found_and_shrunk() {
         (List::NoSync, Fault::PowerFailure, 1, "the disk loses unsynced bytes of list"),
         (List::NoSyncOnOpen, Fault::Kill, 1, "in operation 1, the process is killed before: sync list"),
         (List::RetriesSync, Fault::IoError, 1, "in operation 1, an I/O error hits: sync list"),
+        (List::RetriesOnce, Fault::IoError, 1, "the disk is too full for: write list at 0..1"),
         (List::RewritesOnOpen, Fault::PowerFailure, 1, "in recovery, the power fails before"),
         (List::PanicsAtThree, Fault::Kill, 3, "a panic: the list is full"),
         (List::NeverEnds, Fault::Kill, 1, "a call has not ended after 100000 file operations"),
