@@ -245,6 +245,8 @@ fn a_power_failure_at_any_operation_leaves_a_prefix_with_all_synced_batches() {
 #[test]
 fn a_kill_at_any_operation_leaves_a_state_that_a_power_failure_keeps() {
     assert!(check(with(Fault::Kill), 3).kills > 150);
+    // A kill while the tree is created needs a rare loss afterwards, and a seed without operations is cheap.
+    check(Tester { ops: 0, ..with(Fault::Kill) }, 100);
 }
 
 #[test]
