@@ -46,7 +46,7 @@ impl Observer<Hosted> for OwnInvariants {
             nodes.iter().filter_map(|(id, it)| Some((id, lock(it.running.as_ref()?)))).collect();
         let adapters: Vec<_> = running.iter().map(|(id, it)| (id.0.into(), it.guest.adapter())).collect();
         self.0.iter_mut().try_for_each(|(name, check)| {
-            inside_node(|| check.check(&adapters)).flatten().map_err(|story| Violation::new(*name, story))
+            inside_node(|| check.check(&adapters)).flatten().map_err(|story| Violation::new(name, story))
         })
     }
 }
@@ -80,7 +80,7 @@ impl Cluster {
     /// either of the two sets.
     ///
     /// A majority of a leader's voters must then confirm its reads. Any node may become a voter, so no fault ends a node for good, and
-    /// liveness is checked with all nodes healed, and within 60 s.
+    /// liveness is checked with all nodes healed, and in timed runs within 60 s.
     ///
     /// # Panics
     /// `L` is not the type that the cluster boots.

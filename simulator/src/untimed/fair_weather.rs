@@ -28,6 +28,9 @@ pub struct Expected<'a, N: Node> {
 const TRIES_FOR: Duration = Duration::from_millis(400);
 const MOST_TRIES: u32 = 10;
 
+/// In a cluster with more nodes than this, a client tries sooner and more often, or it would never reach some of them.
+const SMALL: u32 = 9;
+
 /// What is sent takes hardly any time, so that timers fire in the order in which they are due.
 const PACE: Duration = Duration::from_nanos(100);
 
@@ -108,7 +111,7 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
                 }
                 None => {
                     self.world.wait_until(next_try);
-                    next_try = next_try.after(TRIES_FOR);
+                    next_try = next_try.after(TRIES_FOR * SMALL / SMALL.max(core.len() as u32));
                     waiting.into_iter().for_each(|client| self.ask(client));
                 }
             }
@@ -146,7 +149,7 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
         let tries = &mut self.tries[client.0 as usize];
         *tries += 1;
         if let Some(via) = self.world.asked_last(client)
-            && *tries <= MOST_TRIES
+            && *tries <= if nodes > SMALL { nodes + 3 } else { MOST_TRIES }
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });
             return;

@@ -13,6 +13,7 @@ use raft::{Raft, cluster};
 fn the_correct_raft_holds_with_any_size() {
     holds(cluster("none"), 10);
     holds(cluster("none").nodes([1, 2, 9]), 6);
+    holds(cluster("none").nodes([13]), 1);
 }
 
 #[test]
