@@ -13,7 +13,11 @@ use synod_simulator::{
     Strikes,
 };
 
-use crate::{load::Words, node_knobs, subject::Subject};
+use crate::{
+    load::{Words, take_size},
+    node_knobs,
+    subject::Subject,
+};
 
 /// The scenario and the settings that the user gave. They replace what a seed draws.
 #[derive(Clone, Debug, Default)]
@@ -245,16 +249,6 @@ pub(crate) fn with_thresholds(mut words: Words, thresholds: &[(&str, usize)], dr
         words.insert(format!("threshold.{name}"), small.to_string());
     }
     words
-}
-
-/// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
-pub(crate) fn take_size(words: &mut Words) -> Option<u32> {
-    words.remove("cluster.nodes")?.parse().ok()
-}
-
-/// Says whether the algorithm chooses the sizes of its clusters, so that shrinking must not try others.
-pub(crate) fn chooses_size(drawn_load: fn(u32, &mut Draws) -> Words, nodes: u32) -> bool {
-    take_size(&mut drawn_load(nodes, &mut Draws::new(0, Site::Swarm, LOAD, 0))).is_some()
 }
 
 fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {

@@ -7,6 +7,16 @@ use synod_simulator::{self as simulator, Draws, Repeat};
 /// The words that describe a load. They belong to the algorithm; the simulator only keeps them.
 pub type Words = BTreeMap<String, String>;
 
+/// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
+pub(crate) fn take_size(words: &mut Words) -> Option<u32> {
+    words.remove("cluster.nodes")?.parse().ok()
+}
+
+/// Says whether the algorithm chooses the sizes of its clusters, so that shrinking must not try others.
+pub(crate) fn chooses_size(drawn_load: fn(u32, &mut Draws) -> Words, nodes: u32) -> bool {
+    take_size(&mut drawn_load(nodes, &mut Draws::new(0, simulator::Site::Swarm, 0, 0))).is_some()
+}
+
 pub(crate) type Ask<N> = dyn Fn(ClientId, u64, &mut Draws) -> <N as Node>::Request + Send + Sync + 'static;
 
 /// What the clients of a cluster ask.

@@ -14,8 +14,7 @@ use synod_simulator::{
 
 use crate::{
     counterexample::search::{Found, PATIENCE, shrink},
-    draw::take_size,
-    load::Load,
+    load::{Load, take_size},
     simulated::Simulated,
     subject::drawn,
     verdict::{CLIENTS, Judge, can_spare_disk, is_of_time},

@@ -9,10 +9,9 @@ use synod_simulator::{
 };
 
 use crate::{
-    draw::chooses_size,
     endless::ENDLESS,
     liars,
-    load::Words,
+    load::{Words, chooses_size},
     promise::{Anomalies, Judged},
     simulated::{Invariants, Simulated, watch},
 };

@@ -13,8 +13,8 @@ use synod_telemetry::trace_file::{Reader, TraceFileError};
 use super::{Counterexample, Course, actions, lies::with_fewer_lies};
 pub use crate::data::{Effort, Found, Shrunk};
 use crate::{
-    draw::chooses_size,
     liars,
+    load::chooses_size,
     simulated::{Simulated, to_json},
     subject::{Subject, run, typed},
     verdict::{self, Judge},
