@@ -168,9 +168,8 @@ impl Library for Raft {
                 }
             }
             Message::Voted if !self.votes.is_empty() && (is_current || bug == "old-vote-counted") => {
-                if !self.votes.contains(&peer) || bug == "vote-counted-twice" {
-                    self.votes.push(peer);
-                }
+                let counts = !self.votes.contains(&peer) || bug == "vote-counted-twice";
+                self.votes.extend(counts.then_some(peer));
             }
             Message::Append { after, entries, commit, round } if is_current && !self.leads() => {
                 if bug == "step-down-clears-vote" {
