@@ -19,7 +19,7 @@ use crate::{
 
 /// A library that answers requests of its own, which must be linearizable by a [`Model`].
 pub trait Service: Library {
-    /// What clients ask for. This is the [`Model::Op`].
+    /// Clients send requests of this type, which is also the [`Model::Op`].
     type Request: DeserializeOwned;
 
     /// Takes a client's call, which [`Io::reply`] answers now or later. The same call may arrive again, also at other nodes, and must

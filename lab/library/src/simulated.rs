@@ -27,7 +27,7 @@ use crate::{
 
 pub(crate) struct AnyLibrary;
 
-/// A run in large moves has only a dozen calls, so a stale read shows only if they share their key. Other runs draw their load.
+/// An untimed run has only a dozen calls, so a stale read shows only if they share their key. Timed runs draw their workload.
 static ONE_KEY: LazyLock<Workload> = LazyLock::new(|| Workload::new(1, Skew::Uniform, 50, Values::Unique));
 
 /// Returns the settings for so many nodes, with the value that `pick` takes from each list.

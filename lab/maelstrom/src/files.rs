@@ -39,7 +39,7 @@ const FILES: [&str; 9] = [
 /// The film of a long run takes seconds to make, and few people watch one that is valid.
 const STEPS_IF_VALID: usize = 10_000;
 const STEPS: usize = 50_000;
-/// An excerpt has so many steps before the first fault, or after the violation.
+/// An excerpt has this number of steps before the first fault, or after the violation.
 const MARGIN: usize = 2000;
 /// Spans take about a kilobyte a step, so they cover only the start of a long run.
 const STEPS_IN_SPANS: usize = 10_000;

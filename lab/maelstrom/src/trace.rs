@@ -130,7 +130,7 @@ impl Trace {
         after.checked_sub(1).filter(|_| after < self.steps.len() || after as u64 == self.length)
     }
 
-    /// Chooses at most so many steps: the first ones, unless they lack the step `moment`. Then `lead` of them come before it.
+    /// Chooses up to a given number of steps: the first ones, unless they lack the step `moment`. Then `lead` of them come before it.
     pub(crate) fn excerpt(&self, most: usize, moment: usize, lead: usize) -> Range<usize> {
         let first = fitting(&mut self.steps.iter().take(most));
         if moment < first || moment >= self.steps.len() {

@@ -16,7 +16,7 @@ pub(crate) struct Disk {
     pub(crate) names: Names,
     durable_names: Names,
     unsynced_names: Vec<NameChange>,
-    /// The files that have a name may hold so many bytes together.
+    /// This limits the total length in bytes of the files that have a name.
     pub(crate) capacity: Option<usize>,
 }
 

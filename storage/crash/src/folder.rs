@@ -19,7 +19,7 @@ use crate::{
 const MAX_FILE_BYTES: usize = 16 << 20;
 /// The tester takes a call of the store with this many file operations for an endless loop.
 const MAX_OPERATIONS: usize = 100_000;
-/// A store may wait for space, so the tester frees the disk after it has refused so many writes of one call.
+/// A store may wait for space, so the tester frees the disk after it has refused this number of writes of one call.
 const MAX_REFUSALS: usize = 100;
 
 /// A simulated [`Folder`], as one process sees it. Clones are handles to the same folder.

@@ -30,7 +30,7 @@ impl Default for Tester {
 #[non_exhaustive]
 pub struct CrashTest {
     pub tester: Tester,
-    /// At each place, the tester tries up to so many losses of whole changes, and as many of one sector. The default is 32.
+    /// At each place, the tester tries at most this number of losses of whole changes, and as many of one sector. The default is 32.
     pub losses: usize,
     /// Whether to try a disk that stays full. By default it comes with [`Fault::IoError`].
     pub full_disk: bool,

@@ -9,7 +9,7 @@ const MARK: u8 = 0xa5;
 /// The store with the bug of this name. Any other name gives the correct store.
 pub(crate) struct Log<'a>(pub(crate) &'a str);
 
-/// An entry repeats one byte so many times.
+/// An entry is a byte and the number of its repetitions.
 type Entry = (u8, u16);
 
 #[derive(Clone, Debug, PartialEq)]

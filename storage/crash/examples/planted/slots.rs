@@ -6,7 +6,7 @@ use synod_storage_crash::{Durability, Error, File, Folder, Rng, SimFolder, Subje
 
 pub(crate) const BUGS: &str = "overwrite-in-place unchecked-label only-ends-checked";
 
-/// The store with the bug of this name, and with values of so many bytes.
+/// The store has the named bug, and values of the given length in bytes.
 pub(crate) struct Slots<'a>(pub(crate) &'a str, pub(crate) usize);
 
 impl Subject for Slots<'_> {
