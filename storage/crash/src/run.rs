@@ -9,6 +9,8 @@ use crate::{
     disk::{Disk, Kept},
 };
 
+const HINT: &str = "\nan earlier recovery showed more: sync that in `open`, or set `SYNCS_ON_OPEN` to false";
+
 /// A workload between two processes. The tester copies it to try several futures.
 pub(crate) struct Run<'a, S: Subject> {
     subject: &'a S,
@@ -18,6 +20,8 @@ pub(crate) struct Run<'a, S: Subject> {
     pub(crate) disk: Disk,
     /// The states that recovery may find: the last durable one first, and then one for each later operation.
     allowed: Vec<Rc<S::Model>>,
+    /// The earlier states that only [`Subject::SYNCS_ON_OPEN`] rules out.
+    superseded: Vec<Rc<S::Model>>,
     /// The crashes so far, in words.
     pub(crate) story: Vec<Rc<str>>,
 }
@@ -43,11 +47,13 @@ pub(crate) enum Event {
 
 impl<'a, S: Subject> Run<'a, S> {
     pub(crate) fn new(subject: &'a S, ops: &'a [S::Op]) -> Self {
-        Run { subject, ops, next: 0, disk: Disk::default(), allowed: vec![Rc::default()], story: Vec::new() }
+        let (disk, superseded, story) = Default::default();
+        Run { subject, ops, next: 0, disk, allowed: vec![Rc::default()], superseded, story }
     }
 
     pub(crate) fn fork(&self) -> Self {
-        Run { disk: self.disk.clone(), allowed: self.allowed.clone(), story: self.story.clone(), ..*self }
+        let (allowed, superseded) = (self.allowed.clone(), self.superseded.clone());
+        Run { disk: self.disk.clone(), allowed, superseded, story: self.story.clone(), ..*self }
     }
 
     /// Drops the rest of the workload, so that later processes only recover.
@@ -122,13 +128,15 @@ impl<'a, S: Subject> Run<'a, S> {
     ) -> Result<(), Error> {
         let found = self.read(store, folder)?;
         let Some(index) = self.allowed.iter().rposition(|state| **state == found) else {
-            let allowed = &self.allowed;
-            return Err(Error::Wrong(format!("recovery finds {found:?}, but must find one of {allowed:?}")));
+            let (allowed, was_shown) = (&self.allowed, self.superseded.iter().any(|state| **state == found));
+            let hint = if was_shown { HINT } else { "" };
+            let problem = format!("recovery finds {found:?}, but must find one of {allowed:?}{hint}");
+            return Err(Error::Wrong(problem));
         };
         let mut model = self.allowed[index].clone();
         self.allowed.truncate(index + 1);
         if S::SYNCS_ON_OPEN {
-            self.allowed.drain(..index);
+            self.superseded.extend(self.allowed.drain(..index));
         }
         let (first, mut errors) = (self.next, 0);
         while let Some(op) = self.ops.get(self.next) {
@@ -144,7 +152,9 @@ impl<'a, S: Subject> Run<'a, S> {
             folder.begin_call();
             match self.subject.run(store, op, &after) {
                 _ if folder.state().is_dead => return Ok(()),
-                Ok(Durability::Synced) => (self.allowed, model) = (vec![after.clone()], after),
+                Ok(Durability::Synced) => {
+                    (self.allowed, self.superseded, model) = (vec![after.clone()], vec![], after)
+                }
                 Ok(Durability::Unsynced) => model = after,
                 // After an I/O error the program goes on. A store that keeps refusing is restarted.
                 Err(Error::Store(_)) if errors < 2 && folder.state().hit.is_some() => {

@@ -10,6 +10,8 @@ use crate::{
 /// A shorter workload draws other losses, so shrinking gives it several tries to fail: about as many as make up this many operations.
 const SHRINK_OPS: usize = 40;
 
+const NO_SEEDS: &str = "the range of seeds is empty, so nothing would be tested: give one such as 0..10";
+
 /// The settings of a crash test.
 #[derive(Clone, Debug)]
 pub struct Tester {
@@ -78,7 +80,7 @@ impl Tester {
     /// Generates a workload for each seed and tests it.
     ///
     /// # Errors
-    /// The store has broken a promise. The same seed gives the same failure.
+    /// The store has broken a promise, or there is no seed. The same seed gives the same failure.
     pub fn check<S: Subject>(&self, subject: &S, seeds: Range<u64>) -> Result<Report, Failure<S::Op>> {
         CrashTest::from(self.clone()).check(subject, seeds).map_err(|found| *found.failure)
     }
@@ -104,7 +106,7 @@ impl CrashTest {
     /// The store has broken a promise.
     pub fn check<S: Subject>(&self, subject: &S, seeds: Range<u64>) -> Result<Report, Counterexample<S::Op>> {
         let mut report = Report::default();
-        for seed in seeds {
+        for seed in not_empty(seeds)? {
             let mut rng = Rng::new(seed);
             let ops: Vec<_> = (0..self.tester.ops).map(|_| subject.generate(&mut rng)).collect();
             self.explore(subject, &ops, seed, &mut rng, &mut report)
@@ -121,10 +123,11 @@ impl CrashTest {
         &self,
         subject: &S,
         ops: &[S::Op],
-        mut seeds: Range<u64>,
+        seeds: Range<u64>,
     ) -> Result<Report, Counterexample<S::Op>> {
         let mut report = Report::default();
-        seeds.try_for_each(|seed| self.explore(subject, ops, seed, &mut Rng::new(seed), &mut report))?;
+        not_empty(seeds)?
+            .try_for_each(|seed| self.explore(subject, ops, seed, &mut Rng::new(seed), &mut report))?;
         Ok(report)
     }
 
@@ -232,9 +235,17 @@ impl CrashTest {
     }
 }
 
+fn not_empty<Op>(seeds: Range<u64>) -> Result<Range<u64>, Counterexample<Op>> {
+    let failure =
+        Box::new(Failure { seed: seeds.start, ops: vec![], story: vec![], problem: NO_SEEDS.into() });
+    if seeds.is_empty() { Err(Counterexample { failure, image: SimFolder::default() }) } else { Ok(seeds) }
+}
+
 impl<Op: fmt::Debug> fmt::Display for Failure<Op> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(out, "seed {} fails with {} operation(s)", self.seed, self.ops.len())?;
+        if self.problem != NO_SEEDS {
+            writeln!(out, "seed {} fails with {} operation(s)", self.seed, self.ops.len())?;
+        }
         (1..).zip(&self.ops).try_for_each(|(number, op)| writeln!(out, "  {number}. {op:?}"))?;
         self.story.iter().try_for_each(|line| writeln!(out, "{line}"))?;
         write!(out, "{}", self.problem)
@@ -254,3 +265,11 @@ impl<Op: fmt::Debug> fmt::Debug for Counterexample<Op> {
         self.failure.fmt(out)
     }
 }
+
+impl<Op: fmt::Debug> fmt::Display for Counterexample<Op> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.failure.fmt(out)
+    }
+}
+
+impl<Op: fmt::Debug> std::error::Error for Counterexample<Op> {}

@@ -1,24 +1,19 @@
 //! The tester passes a correct store, and finds each kind of bug with the fault that it needs.
-use synod_storage_crash::{Durability, Error, Fault, Folder, Rng, SimFolder, Subject, Tester};
+use synod_storage_crash::{CrashTest, Durability, Error, Fault, Folder, Rng, SimFolder, Subject, Tester};
 
-/// A list of nonzero bytes in one sector of one file. Each variant but the first two has one bug.
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum List {
-    Correct,
-    RetriesWrite,
-    NoSync,
-    NoSyncOnOpen,
-    RetriesSync,
-    RetriesOnce,
-    RewritesOnOpen,
-    PanicsAtThree,
-    NeverEnds,
+/// A list of nonzero bytes in one sector of one file, with the habit of this name. A habit such as `__##` also writes pages of two
+/// sectors without a sync, and cannot recover if exactly the sectors marked `#` survive.
+struct List<const SYNCS: bool>(&'static str);
+
+fn list(habit: &'static str) -> List<true> {
+    List(habit)
 }
 
-impl Subject for List {
+impl<const SYNCS: bool> Subject for List<SYNCS> {
     type Store = SimFolder;
     type Op = u8;
     type Model = Vec<u8>;
+    const SYNCS_ON_OPEN: bool = SYNCS;
 
     fn generate(&self, rng: &mut Rng) -> u8 {
         1 + rng.below(9) as u8
@@ -30,11 +25,24 @@ impl Subject for List {
 
     fn open(&self, mut folder: SimFolder) -> Result<SimFolder, Error> {
         let (list, mut file) = (self.read(&mut folder)?, folder.open("list")?);
-        if *self == List::RewritesOnOpen {
+        if self.0.starts_with(['_', '#']) {
+            let mut pages = folder.open("pages")?;
+            folder.sync()?;
+            let sectors = pages
+                .read(0..usize::MAX)?
+                .iter()
+                .step_by(512)
+                .map(|byte| b"_#"[usize::from(*byte)])
+                .collect::<Vec<_>>();
+            assert!(sectors != self.0.as_bytes(), "these sectors");
+            pages.cut(0).and_then(|()| pages.sync())?;
+            (0..12).try_for_each(|page| pages.write(page * 1024, &[1; 1024]))?;
+        }
+        if self.0 == "rewrites-on-open" {
             file.cut(0)?;
             file.write(0, &list)?;
         }
-        if *self != List::NoSyncOnOpen {
+        if self.0 != "no-sync-on-open" {
             file.sync()?;
         }
         folder.sync()?;
@@ -42,19 +50,19 @@ impl Subject for List {
     }
 
     fn run(&self, folder: &mut SimFolder, byte: &u8, model: &Vec<u8>) -> Result<Durability, Error> {
-        assert!(*self != List::PanicsAtThree || model.len() < 3, "the list is full");
+        assert!(self.0 != "panics-at-three" || model.len() < 3, "the list is full");
         let mut file = folder.open("list")?;
         while let Err(error) = file.write(model.len() - 1, &[*byte]) {
-            if *self == List::RetriesOnce {
+            if self.0 == "retries-once" {
                 file.write(model.len() - 1, &[*byte]).expect("errors do not last");
-            } else if *self != List::RetriesWrite {
+            } else if self.0 != "retries-write" {
                 return Err(error.into());
             }
         }
-        while *self == List::NeverEnds && !file.read(0..1)?.is_empty() {}
-        match self {
-            List::NoSync => {}
-            List::RetriesSync => file.sync().or_else(|_| file.sync())?,
+        while self.0 == "never-ends" && !file.read(0..1)?.is_empty() {}
+        match self.0 {
+            "no-sync" => {}
+            "retries-sync" => file.sync().or_else(|_| file.sync())?,
             _ => file.sync()?,
         }
         Ok(Durability::Synced)
@@ -71,74 +79,49 @@ fn with(fault: Fault) -> Tester {
 
 #[test]
 fn a_correct_store_meets_every_fault_at_every_operation() {
-    let report = Tester::default().check_ops(&List::Correct, &[1, 2], 0..1).expect("the store is correct");
+    let report = Tester::default().check_ops(&list("correct"), &[1, 2], 0..1).expect("the store is correct");
     // Opening makes three changes and two reads, and each operation makes two changes and opens the file.
     assert_eq!((report.power_failures, report.kills, report.io_errors), (7, 7, 11));
     assert!(report.in_recovery >= 2 * 7 + 7 + 11, "{report:?}");
-    Tester { ops: 6, ..Tester::default() }.check(&List::Correct, 0..20).expect("the store is correct");
+    Tester { ops: 6, ..Tester::default() }.check(&list("correct"), 0..20).expect("the store is correct");
+    let refusal = CrashTest::from(Tester::default()).check(&list("correct"), 0..0).unwrap_err();
+    assert!(refusal.to_string().starts_with("the range of seeds is empty"), "{refusal}");
 }
 
 #[test]
 fn each_bug_is_found_and_shrunk() {
-    for (list, fault, ops, said) in [
-        (List::NoSync, Fault::PowerFailure, 1, "the disk loses unsynced bytes of list"),
-        (List::NoSyncOnOpen, Fault::Kill, 1, "in operation 1, the process is killed before: sync list"),
-        (List::RetriesSync, Fault::IoError, 1, "in operation 1, an I/O error hits: sync list"),
-        (List::RetriesOnce, Fault::IoError, 1, "the disk is too full for: write list at 0..1"),
-        (List::RewritesOnOpen, Fault::PowerFailure, 1, "in recovery, the power fails before"),
-        (List::PanicsAtThree, Fault::Kill, 3, "a panic: the list is full"),
-        (List::NeverEnds, Fault::Kill, 1, "a call has not ended after 100000 file operations"),
+    for (bug, fault, ops, said) in [
+        ("no-sync", Fault::PowerFailure, 1, "the disk loses unsynced bytes of list"),
+        ("no-sync-on-open", Fault::Kill, 1, "in operation 1, the process is killed before: sync list"),
+        ("retries-sync", Fault::IoError, 1, "in operation 1, an I/O error hits: sync list"),
+        ("retries-once", Fault::IoError, 1, "the disk is too full for: write list at 0..1"),
+        ("rewrites-on-open", Fault::PowerFailure, 1, "in recovery, the power fails before"),
+        ("______________##", Fault::PowerFailure, 0, "these sectors"),
+        ("##############__########", Fault::PowerFailure, 0, "these sectors"),
+        ("panics-at-three", Fault::Kill, 3, "a panic: the list is full"),
+        ("never-ends", Fault::Kill, 1, "a call has not ended after 100000 file operations"),
     ] {
-        let failure = with(fault).check(&list, 0..20).expect_err(said);
-        assert!(failure.ops.len() <= ops + 1 && failure.to_string().contains(said), "{list:?}: {failure}");
-        assert_eq!(with(fault).check(&list, failure.seed..failure.seed + 1), Err(failure.clone()));
-        assert!(with(fault).check_ops(&list, &failure.ops, 0..50).is_err(), "{list:?}");
+        let failure = with(fault).check(&list(bug), 0..20).expect_err(said);
+        assert!(failure.ops.len() <= ops + 1 && failure.to_string().contains(said), "{bug}: {failure}");
+        assert_eq!(failure.problem.contains("SYNCS_ON_OPEN"), bug == "no-sync-on-open", "{failure}");
+        assert_eq!(with(fault).check(&list(bug), failure.seed..failure.seed + 1), Err(failure.clone()));
+        assert!(with(fault).check_ops(&list(bug), &failure.ops, 0..50).is_err(), "{bug}");
     }
 }
 
 #[test]
 fn a_crash_ends_a_store_that_retries_until_it_succeeds() {
-    Tester::default().check_ops(&List::RetriesWrite, &[1, 2], 0..1).expect("the store is correct");
+    Tester::default().check_ops(&list("retries-write"), &[1, 2], 0..1).expect("the store is correct");
 }
 
 #[test]
 fn some_bugs_need_more_than_a_power_failure() {
-    for list in [List::NoSyncOnOpen, List::RetriesSync] {
-        with(Fault::PowerFailure).check(&list, 0..10).expect("the bug needs another fault");
-    }
-}
-
-/// The list without a sync in `open`, which says so.
-struct Lazy;
-
-impl Subject for Lazy {
-    type Store = SimFolder;
-    type Op = u8;
-    type Model = Vec<u8>;
-    const SYNCS_ON_OPEN: bool = false;
-
-    fn generate(&self, rng: &mut Rng) -> u8 {
-        List::NoSyncOnOpen.generate(rng)
-    }
-
-    fn update(&self, model: &mut Vec<u8>, byte: &u8) {
-        List::NoSyncOnOpen.update(model, byte);
-    }
-
-    fn open(&self, folder: SimFolder) -> Result<SimFolder, Error> {
-        List::NoSyncOnOpen.open(folder)
-    }
-
-    fn run(&self, folder: &mut SimFolder, byte: &u8, model: &Vec<u8>) -> Result<Durability, Error> {
-        List::NoSyncOnOpen.run(folder, byte, model)
-    }
-
-    fn read(&self, folder: &mut SimFolder) -> Result<Vec<u8>, Error> {
-        List::NoSyncOnOpen.read(folder)
+    for bug in ["no-sync-on-open", "retries-sync"] {
+        with(Fault::PowerFailure).check(&list(bug), 0..10).expect("the bug needs another fault");
     }
 }
 
 #[test]
 fn a_store_may_decline_to_sync_what_it_has_recovered() {
-    with(Fault::Kill).check(&Lazy, 0..20).expect("the store keeps all that it has promised");
+    with(Fault::Kill).check(&List::<false>("no-sync-on-open"), 0..20).expect("it keeps its promises");
 }
