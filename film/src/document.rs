@@ -34,6 +34,9 @@ struct Head<'a> {
     algorithm: &'a str,
     seed: u64,
     nodes: u32,
+    /// A Maelstrom test has lanes for services, which do not count as nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    node_count: Option<u64>,
     timeless: bool,
     /// Is it a behaviour of a specification?
     spec: bool,
@@ -140,6 +143,7 @@ pub(crate) fn document(
         algorithm: &header.algorithm,
         seed: header.seed,
         nodes: recording.nodes,
+        node_count: header.config["node_count"].as_u64(),
         timeless: recording.is_timeless,
         spec: recording.is_of_spec,
         lanes: &recording.lanes,

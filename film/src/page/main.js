@@ -300,7 +300,7 @@ function listen() {
 function introduce() {
   // The stage, which shows the film within its page, says the same above it.
   document.querySelector('header').hidden = globalThis.parent !== globalThis;
-  const size = film.spec ? plural(telling.length, 'state') : `${plural(film.nodes, 'node')}, ${plural(film.of, 'step')}`;
+  const size = film.spec ? plural(telling.length, 'state') : `${plural(film.node_count ?? film.nodes, 'node')}, ${plural(film.of, 'step')}`;
   // What the model checker found has no times and no seed.
   const hasSeed = !film.spec && !(film.timeless && film.seed === 0);
   document.title = $('title').textContent = `${film.algorithm}${hasSeed ? `, seed ${film.seed}` : ''}: ${size}`;

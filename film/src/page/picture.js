@@ -97,7 +97,7 @@ export class Picture {
     const { packets, steps, nodes } = film;
     const missing = arrows.filter(({ packet }) => ![DELIVERY.arrived, DELIVERY.late].includes(packets.delivery[packet])).length;
     const when = (step) => (film.timeless ? `step ${steps.number[step]}` : clock(steps.at[step]));
-    return `From ${when(this.first)} to ${when(this.last)}: ${plural(nodes, 'node')}, ${plural(clients, 'client')}, `
+    return `From ${when(this.first)} to ${when(this.last)}: ${plural(film.node_count ?? nodes, 'node')}, ${plural(clients, 'client')}, `
       + `${plural(arrows.length, 'message')}, ${missing} of which did not arrive. The transcript says the same in words.`;
   }
 

@@ -13,8 +13,11 @@ pub(crate) fn write(test: &Test, judged: &Judged, out: &mut dyn io::Write) -> io
     // A film marks its current step in this rectangle.
     let plot = r#"class="plot" x="60" y="30" width="900" height="300" fill="none""#;
     writeln!(out, r#"<rect {plot} data-seconds="{}"/>"#, run.length.as_secs_f64())?;
-    for at in (0..=6).map(|sixth| run.length * sixth / 6) {
-        writeln!(out, r#"<text class="second" x="{}" y="350">{:.1} s</text>"#, x(at), at.as_secs_f64())?;
+    let mut steps = (0..).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
+    let length = run.length.as_millis() as u64;
+    for millis in (0..=length).step_by(steps.find(|step| length / step < 10).unwrap_or(1) as usize) {
+        let (x, seconds) = (x(Duration::from_millis(millis)), millis as f64 / 1000.0);
+        writeln!(out, r#"<text class="second" x="{x}" y="350">{seconds} s</text>"#)?;
     }
     for item in &run.played {
         let Action::Fault(fault, until) = &item.action else { continue };

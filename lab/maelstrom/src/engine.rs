@@ -47,6 +47,8 @@ pub struct Run {
     pub faults: Vec<(Duration, String)>,
     /// The first reply that no client was waiting for, and how many there were.
     pub(crate) strays: Option<(String, u64)>,
+    /// The first reply that breaks the protocol, and that Maelstrom's clients would only ignore.
+    pub(crate) ignored: Option<String>,
     /// Why Maelstrom would refuse a message that belongs to no call of the workload, or the envelope of a reply.
     pub(crate) refused: Option<String>,
     /// The time at which the plan began.

@@ -17,7 +17,7 @@ use synod_telemetry::{
 use crate::{
     Judged, Outcome, Test, Verdict, chart,
     message::brief,
-    trace::{Names, Trace},
+    trace::{InBrief, Names, Trace},
 };
 
 pub(crate) const SHRUNK: &str = "shrunk";
@@ -112,7 +112,8 @@ pub(crate) fn write(
     create(folder, plan_file, &|out| out.write_all(plan.to_json(test).as_bytes()))?;
 
     let trace = &run.trace;
-    let config: Value = json!({"workload": test.workload.name(), "node_names": trace.names});
+    let config: Value =
+        json!({"workload": test.workload.name(), "node_names": trace.names, "node_count": test.nodes.len()});
     let header = Header::new(
         format!("maelstrom-{}", test.workload.name()),
         test.seed,
@@ -132,7 +133,8 @@ pub(crate) fn write(
     // A film takes its last step for the violation, and opens there.
     let cut = violation.map(|step| lines(&header, trace, shown.start..step + 1, 0));
     let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
-    let mut film = Film::read(&lines[..]).map_err(io::Error::other)?.with_verdicts(&judged.verdicts(test));
+    let film = Film::interpreted(&lines[..], |_| Some(Box::new(InBrief)));
+    let mut film = film.map_err(io::Error::other)?.with_verdicts(&judged.verdicts(test));
     if let Some(finding) = findings.violations.first() {
         let violated = if violation.is_some() { Film::violated } else { Film::violated_somewhere };
         film =

@@ -24,7 +24,7 @@ impl Test {
         let properties = self.workload.properties();
         let named = properties.iter().find(|property| kind.strip_prefix("not ") == Some(property));
         match (kind, named, &properties[..]) {
-            ("malformed reply" | "extra field" | "refused reply", ..) => WELL_FORMED,
+            ("malformed reply" | "extra field" | "refused reply" | "odd reply", ..) => WELL_FORMED,
             ("no reply", ..) => EVERY_REPLY,
             ("unavailable", ..) => AVAILABILITY,
             (_, Some(property), _) => property,

@@ -123,7 +123,7 @@ impl Judged {
 /// Says what is wrong with a node, and what to do.
 fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
     let (node, program) = (&test.nodes[*node], Path::new(&test.command[0]));
-    let name = program.display();
+    let (name, ending) = (program.display(), program.extension().and_then(|it| it.to_str()));
     let remedy = match why {
         Stopped::NotStarted(error) => match error.kind() {
             _ if program.is_dir() => format!("; {name} is a folder"),
@@ -135,6 +135,9 @@ fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
                 "; check the interpreter in the `#!` line of {name}, and that the line ends without a carriage return"
             ),
             ErrorKind::NotFound => format!("; there is no {name}, so check --bin"),
+            _ if matches!(ending, Some("go" | "rs" | "c" | "cc" | "cpp" | "zig" | "java" | "kt" | "cs")) => {
+                format!("; {name} is source code, so build it, and give --bin the program")
+            }
             ErrorKind::PermissionDenied => format!("; run `chmod +x {name}`"),
             _ => format!("; if {name} is a script, begin it with a `#!` line"),
         },

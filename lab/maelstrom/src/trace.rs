@@ -8,6 +8,7 @@ use std::{
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::Error as _};
 use serde_json::{Value, json, value::RawValue};
+use synod_film::{Interpretation, Interpreter};
 use synod_protocol::{
     Answer, Caller, Effect, Effects, Input, Never, Node, NodeId, PacketId, Place, Step, Time, What,
 };
@@ -185,6 +186,24 @@ fn bytes(what: &What<'static, Foreign>) -> usize {
 fn fitting(steps: &mut dyn Iterator<Item = &Step<'static, Foreign>>) -> usize {
     let mut sum = 0;
     steps.take_while(|step| (sum < BYTES_WRITTEN).then(|| sum += bytes(&step.what)).is_some()).count()
+}
+
+/// Words the calls in a film.
+#[derive(Debug)]
+pub(crate) struct InBrief;
+
+impl Interpreter for InBrief {
+    fn step(&mut self, _: &[u8]) -> Interpretation {
+        Interpretation::default()
+    }
+
+    fn request(&mut self, json: &str) -> Option<String> {
+        Some(in_brief(&serde_json::from_str(json).ok()?))
+    }
+
+    fn response(&mut self, json: &str) -> Option<String> {
+        self.request(json)
+    }
 }
 
 /// Names the spans.

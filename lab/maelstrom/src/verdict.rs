@@ -94,6 +94,7 @@ impl Test {
         if let Some(what) = &run.refused {
             findings.doubt("refused reply", &[], &|| format!("Maelstrom would refuse {what}"));
         }
+        run.ignored.iter().for_each(|what| findings.doubt("odd reply", &[], &|| what.clone()));
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
         if self.workload.needs_every_reply() {
@@ -126,6 +127,9 @@ impl Test {
             if body["type"] == "error" {
                 if !body["code"].is_u64() {
                     findings.malformed(index, "an integer `code`");
+                } else if !body["text"].is_string() && !body["text"].is_null() {
+                    findings
+                        .doubt("odd reply", &[index], &|| "the `text` of an error must be a string".into());
                 }
             } else if body["type"] != format!("{kind}_ok") {
                 findings.malformed(index, &format!("the type `{kind}_ok` or `error`"));

@@ -1,5 +1,5 @@
 //! The clients. Each has one request at a time, and never sends it again.
-use std::{borrow::Cow, time::Duration};
+use std::{borrow::Cow, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
 use synod_lab_programs::Stopped;
@@ -29,6 +29,8 @@ pub(super) struct Client {
     pub(super) node: usize,
     /// The number of requests so far, which is the `msg_id` of the latest one.
     pub(super) sent: u64,
+    /// The requests to which a node has sent a reply.
+    pub(super) answered: BTreeSet<u64>,
     waits: Option<Waiting>,
     process: u64,
     session: Box<dyn Session>,
@@ -45,7 +47,8 @@ impl Client {
     pub(super) fn new(index: usize, test: &Test) -> Client {
         let (nodes, name) = (test.nodes.len(), client_id(index).to_string());
         let process = index.saturating_sub(nodes) as u64;
-        Client { name, node: index % nodes, sent: 0, waits: None, process, session: test.workload.session() }
+        let (answered, session) = (BTreeSet::new(), test.workload.session());
+        Client { name, node: index % nodes, sent: 0, answered, waits: None, process, session }
     }
 
     pub(super) fn is_free(&self) -> bool {

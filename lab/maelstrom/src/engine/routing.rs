@@ -233,9 +233,19 @@ impl Engine<'_> {
         for (to, message) in messages {
             let body = Body(message.body.clone());
             let (place, caller) = if let End::Client(client) = to {
+                let id = Head::of(&message.body).in_reply_to;
+                let why = match id.as_u64() {
+                    // A fault can duplicate a forwarded request, or make a node forward it again.
+                    Some(id) => (!self.clients[client].answered.insert(id) && self.run.faults.is_empty())
+                        .then_some("a request got a second reply"),
+                    None => (!id.is_null()).then_some("`in_reply_to` must be an integer"),
+                };
+                if let Some(why) = why {
+                    self.run.ignored.get_or_insert_with(|| format!("{why}: {}", brief(&message.body)));
+                }
                 // The trace has no call to attach a stray reply to.
-                let number = Head::of(&message.body).in_reply_to.as_u64();
-                let Some(number) = number.filter(|it| (1..=self.clients[client].sent).contains(it)) else {
+                let Some(number) = id.as_u64().filter(|it| (1..=self.clients[client].sent).contains(it))
+                else {
                     self.stray(&message, "has no `in_reply_to` with the `msg_id` of a request");
                     continue;
                 };

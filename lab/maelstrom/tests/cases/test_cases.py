@@ -103,7 +103,10 @@ class Cases(unittest.TestCase):
         self.synod("ids", "-w unique-ids --node-count 1 --replay plan.json", 0)
         film = self.film("out/replay")
         self.assertTrue('"why":"the first fault"' in film and "pause n0" in film)
+        self.assertTrue("`history.jsonl` has all calls" in film and "--whole" not in film)
+        self.assertTrue('"node_count":1' in film and "generate_ok {" in film)
         chart = {it.get("class"): it for it in ElementTree.parse(self.folder / "out/replay/latency.svg").getroot()}
+        self.assertEqual(chart["second"].text, "12 s")
         self.assertEqual(chart["faulty"][0].text, "pause n0")
         # The plot reaches from 60 to 960, and the call that waited for half a second is at a height of 145.
         self.assertRegex(chart["served"].get("d", ""), r"^M6\d .*M88\d 145h0.*M95\d \d+h0")

@@ -134,6 +134,8 @@ fn a_program_that_cannot_start_gets_a_remedy() {
         let with = |program: &str| synod(folder.clone(), &format!("{TEST} {mode} --bin {program}"));
         with("./missing").says(255, &["✗ n0 cannot be started", "there is no ./missing, so check --bin"]);
         with("./plain").says(255, &["✗ n0 cannot be started", "chmod +x"]);
+        fs::write(folder.join("main.go"), "package main\n").unwrap();
+        with("./main.go").says(255, &["main.go is source code, so build it"]);
     }
 }
 

@@ -42,6 +42,9 @@ fn replies_need_their_type_and_fields() {
     let mut strict = test.clone();
     strict.is_strict = true;
     invalid(&run(&strict, chatty), "extra field");
+    invalid(&run(&strict, move |node| (0..2).for_each(|_| chatty(node))), "odd reply");
+    invalid(&run(&strict, |node| node.send(&node.src.clone(), &json!({"in_reply_to": 1.0}))), "odd reply");
+    invalid(&run(&strict, |node| node.reply(json!({"type": "error", "code": 13, "text": 5}))), "odd reply");
 }
 
 #[test]
