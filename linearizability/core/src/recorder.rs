@@ -73,8 +73,12 @@ impl<O, R> Recorder<O, R> {
             Call { op, returned: Some((_, output)), .. } => (format!("{op:?} → {output:?}"), number),
             Call { op, .. } => (format!("{op:?} → ?"), number),
         };
-        let verdict = crate::check_model(model, &calls, options).map_err(unchecked)?;
-        judge(&times.map_err(unchecked)?, &verdict, "operation", &label)
+        let mut verdict = crate::check_model(model, &calls, options).map_err(unchecked)?;
+        if let Verdict::NotLinearizable(it) = &mut verdict {
+            let name = format!("operation {}", it.stuck);
+            it.reason = it.reason.replacen(&name, &format!("{name}: {}", label(it.stuck).0), 1);
+        }
+        judge(&times.map_err(unchecked)?, &verdict, &label)
     }
 
     fn begin(&self, key: Option<Value>, op: O) -> PendingCall<O, R> {
@@ -112,8 +116,13 @@ impl Recorder {
     /// # Errors
     /// They are not linearizable, none has an answer, they fit no data type, or the search has met a bound of `options`.
     pub fn check(&self, options: &Options) -> Result<(), Rejection> {
-        let history = self.history().map_err(unchecked)?;
-        judge(&history, &crate::check(&history, options), "line", &|number| html::label(&history, number))
+        let history = self.history().map_err(|error| match error {
+            HistoryError::MissingField { function, .. } => {
+                unchecked(format!("`{function}` needs a key: use `call_on`"))
+            }
+            error => unchecked(without_lines(&error)),
+        })?;
+        judge(&history, &crate::check(&history, options), &|number| html::label(&history, number))
     }
 }
 
@@ -139,16 +148,23 @@ fn operation<O, R>(call: &Call<O, R>, key: Option<Value>, op: Op, output: fn(&R)
     Operation { client: call.client, key, op, call: call.call, returned }
 }
 
-/// `noun` is the word with which the verdict's reason names a call.
-fn judge(history: &History, verdict: &Verdict, noun: &str, label: html::Label<'_>) -> Result<(), Rejection> {
+/// The checkers name an operation by its line in a file, and a recorder has no file.
+fn without_lines(text: &impl ToString) -> String {
+    (1..10).fold(text.to_string(), |text, digit| {
+        text.replace(&format!("line {digit}"), &format!("operation {digit}"))
+    })
+}
+
+fn judge(history: &History, verdict: &Verdict, label: html::Label<'_>) -> Result<(), Rejection> {
     let row = |&number: &usize| {
         let ((text, name), Operation { call, returned, .. }) = (label(number), history.operation(number));
         let end = returned.map_or("∞)".into(), |end| format!("{}]", end.at));
-        format!("\n  {noun} {name}: {text} [{call}, {end}")
+        format!("\n  operation {name}: {text} [{call}, {end}")
     };
     let explanation = match verdict {
         Verdict::NotLinearizable(it) => {
-            format!("not linearizable: {it}{}", String::from_iter(it.counterexample.iter().map(row)))
+            let rows = String::from_iter(it.counterexample.iter().map(row));
+            format!("not linearizable: {}{rows}", without_lines(it))
         }
         Verdict::Linearizable { .. } if history.operations().any(|it| it.returned.is_some()) => return Ok(()),
         Verdict::Unknown { why, .. } => {

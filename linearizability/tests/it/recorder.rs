@@ -32,7 +32,8 @@ fn threads_share_a_history_that_a_model_checks() {
     recorder.check_model(&Tickets, &Options::default()).unwrap();
     recorder.call(()).returned(799);
     let rejection = recorder.check_model(&Tickets, &Options::default()).unwrap_err();
-    assert!(rejection.explanation.starts_with("not linearizable") && rejection.html.contains("799"));
+    assert!(rejection.explanation.starts_with("not linearizable: operation 800: () → 799 "), "{rejection}");
+    assert!(rejection.html.contains("799"));
 }
 
 #[test]
@@ -43,5 +44,7 @@ fn a_refused_write_has_no_effect_and_no_answer_is_no_verdict() {
     assert!(explanation().starts_with("not checked"));
     recorder.call(Op::Write(2.into())).refused();
     recorder.call(Op::Read).returned(Output::Value(2.into()));
-    assert!(explanation().starts_with("not linearizable"));
+    assert!(explanation().starts_with("not linearizable: operation 2: read"), "{}", explanation());
+    drop(recorder.call(Op::Get));
+    assert_eq!(explanation(), "not checked: `get` needs a key: use `call_on`");
 }
