@@ -174,7 +174,8 @@ impl Seen {
             return Ok(());
         }
         let silent: Vec<_> = by.each().filter(|member| !confirms(*member)).map(|id| id.to_string()).collect();
-        let silent = silent.join(", ");
+        let silent =
+            if silent.is_empty() { "its quorum, which has no members,".into() } else { silent.join(", ") };
         let story = format!("{id} answered read {number} of {client}, and {silent} had not confirmed it");
         Err(Violation::new(CONFIRMED_READS, story))
     }

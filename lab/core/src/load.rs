@@ -1,5 +1,5 @@
 //! What clients ask, and how a configuration describes it: `load.NAME = VALUE`.
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
 use synod_simulator::{self as simulator, Draws, Repeat};
@@ -23,12 +23,15 @@ pub(crate) type Ask<N> = dyn Fn(ClientId, u64, &mut Draws) -> <N as Node>::Reque
 pub struct Load<N: Node> {
     ask: Arc<Ask<N>>,
     repeat: Option<Repeat<N>>,
+    /// If this is set, clients follow redirects at the end of an untimed run, and it replaces `Simulated::SERVES_WITHIN` there.
+    #[doc(hidden)]
+    pub serves_within: Option<Duration>,
 }
 
 impl<N: Node> Load<N> {
     /// The `nth` call of a client must be a function of these arguments alone.
     pub fn new(ask: impl Fn(ClientId, u64, &mut Draws) -> N::Request + Send + Sync + 'static) -> Self {
-        Load { ask: Arc::new(ask), repeat: None }
+        Load { ask: Arc::new(ask), repeat: None, serves_within: None }
     }
 
     /// The same with calls that repeat earlier answers, as [`Simulated::repeats`](crate::Simulated::repeats) says.
@@ -57,7 +60,7 @@ impl<N: Node> Load<N> {
 
 impl<N: Node> Clone for Load<N> {
     fn clone(&self) -> Self {
-        Load { ask: self.ask.clone(), repeat: self.repeat }
+        Load { ask: self.ask.clone(), ..*self }
     }
 }
 

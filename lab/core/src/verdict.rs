@@ -1,4 +1,6 @@
 //! What a run is held to: its invariants, what clients were promised, and liveness after the heal.
+use std::time::Duration;
+
 use synod_protocol::{
     ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority, verdicts::Verdicts,
 };
@@ -236,6 +238,11 @@ pub(crate) struct Judge<A: Simulated> {
     pub(crate) liars: Liars,
 }
 
+/// Returns the time to serve of an algorithm that knows it only at run time, as a hosted library does.
+pub(crate) fn serves_within<A: Simulated>() -> Option<Duration> {
+    A::load(&Words::new()).ok()?.serves_within
+}
+
 /// So many clients make the calls of a run without times. They are enough for one to see what another did.
 pub(crate) const CLIENTS: u32 = 3;
 
@@ -249,12 +256,14 @@ impl<A: Simulated> Judge<A> {
     pub(crate) fn go_on(
         world: &mut World<A::Node, DynObserver<'_, A::Node>>,
     ) -> (Option<Violation>, Vec<Action<A::Node>>) {
+        let within = serves_within::<A>();
+        world.follows_redirects = within.is_some();
         let expected = Expected {
             clients: CLIENTS,
             request: &A::request,
             unsettled: A::unsettled,
             disagreement: A::disagreement(),
-            within: A::SERVES_WITHIN,
+            within: within.unwrap_or(A::SERVES_WITHIN),
         };
         let (liveness, done) = in_fair_weather(world, &expected);
         let late = || too_late(&liveness, world.calls(), world.now());

@@ -13,7 +13,7 @@ use crate::{
 };
 
 pub(crate) const AGREEMENT: &str = "Agreement";
-const ELECTION_SAFETY: &str = "Election Safety";
+pub(crate) const ELECTION_SAFETY: &str = "Election Safety";
 pub(crate) const VALIDITY: &str = "Validity";
 pub(crate) const IN_ORDER: &str = "Entries are applied in order";
 pub(crate) const NEVER_FALLS: &str = "The decided index never falls";

@@ -17,10 +17,12 @@ use synod_lab_core::{
     counterexample::search::Shrunk,
     holds,
     testing::{Sweep, Test},
+    verdict::CONFIRMED_READS,
 };
 
 use crate::{
-    Boot, DataType, Log, Membership, checks,
+    Boot, DataType, Log, Membership,
+    checks::{self, ELECTION_SAFETY},
     invariants::OwnInvariants,
     library::{Guest, Kind},
     service::Clients,
@@ -275,6 +277,7 @@ impl Cluster {
             .keep_going(self.keeps_going)
             .shrinking_for(self.shrinks_for)
             .looking_every(self.hangs_after / 60)
+            .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
             .showing_settings();
         let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
         context::with(Some(cluster.clone()), || sweep.run_as_asked(seeds))?;
@@ -313,12 +316,16 @@ impl Cluster {
         Entry { about, subject, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
     }
 
+    /// The voters go on changing after the heal, and removed nodes may force elections, so clients need longer to find the leader.
+    pub(crate) fn serves_within(&self) -> Duration {
+        AnyLibrary::SERVES_WITHIN * if self.voters.is_some() { 3 } else { 1 }
+    }
+
     fn subject(&self) -> Subject {
         const USUAL: Subject = Subject::of::<AnyLibrary>();
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(USUAL.least_nodes);
-        // The voters go on changing after the heal, and removed nodes may force elections, so clients need longer to find the leader.
-        let serves_within = USUAL.serves_within * if self.voters.is_some() { 3 } else { 1 };
-        let subject = Subject { faults: self.faults, least_nodes, serves_within, ..USUAL };
+        let (faults, serves_within) = (self.faults, self.serves_within());
+        let subject = Subject { faults, least_nodes, serves_within, ..USUAL };
         if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
         }

@@ -80,7 +80,7 @@ impl Cluster {
     /// either of the two sets.
     ///
     /// A majority of a leader's voters must then confirm its reads. Any node may become a voter, so no fault ends a node for good, and
-    /// liveness is checked with all nodes healed, and in timed runs within 60 s.
+    /// liveness is checked with all nodes healed, within 60 s.
     ///
     /// # Panics
     /// `L` is not the type that the cluster boots.

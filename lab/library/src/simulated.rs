@@ -81,11 +81,13 @@ impl Simulated for AnyLibrary {
     }
 
     fn load(words: &Words) -> Result<Load<Hosted>, KnobError> {
-        match (current().kind, words.keys().next()) {
-            (Kind::Log, _) => key_value::read(words).map(key_value::load),
-            (_, None) => Ok(Load::new(Self::request)),
-            (_, Some(name)) => Err(KnobError::Load { name: name.clone(), known: "none" }),
-        }
+        let mut load = match (current().kind, words.keys().next()) {
+            (Kind::Log, _) => key_value::load(key_value::read(words)?),
+            (_, None) => Load::new(Self::request),
+            (_, Some(name)) => return Err(KnobError::Load { name: name.clone(), known: "none" }),
+        };
+        load.serves_within = Some(current().serves_within());
+        Ok(load)
     }
 
     fn comes_back(_: NodeId) -> bool {

@@ -5,9 +5,9 @@
 //! step shows that, but clients who ask in vain do.
 use std::time::Duration;
 
-use synod_protocol::{ClientId, Node, NodeId, Observer, Place, Violation};
+use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};
 
-use super::{Action, Chance, World};
+use super::{Action, Address, Chance, World, flights::Content};
 use crate::{CONVERGENCE, Disagreement, Draws, Liveness, Site};
 
 /// What is expected of a cluster in fair weather.
@@ -28,7 +28,7 @@ pub struct Expected<'a, N: Node> {
 const TRIES_FOR: Duration = Duration::from_millis(400);
 const MOST_TRIES: u32 = 10;
 
-/// In a cluster with more nodes than this, a client tries sooner and more often, or it would never reach some of them.
+/// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
 const SMALL: u32 = 9;
 
 /// What is sent takes hardly any time, so that timers fire in the order in which they are due.
@@ -53,6 +53,7 @@ pub fn in_fair_weather<N: Node, O: Observer<N>>(
         expected,
         called: vec![false; clients],
         tries: vec![0; clients],
+        redirected_by: vec![Vec::new(); clients],
         done: Vec::new(),
     };
     let liveness = weather.go_on();
@@ -66,6 +67,8 @@ struct FairWeather<'a, N: Node, O> {
     called: Vec<bool>,
     /// How often each client has tried its open call again.
     tries: Vec<u32>,
+    /// The nodes that have redirected each client in its present try.
+    redirected_by: Vec<Vec<NodeId>>,
     done: Vec<Action<N>>,
 }
 
@@ -137,10 +140,26 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
             }
             for address in round {
                 if !self.act(Action::Deliver(address.clone())) && matches!(address.to, Place::Client(_)) {
+                    let retry = self.redirected(&address);
                     self.world.act(&Action::Drop(address));
+                    retry.map(|retry| self.act(retry));
                 }
             }
         }
+    }
+
+    /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at each other, so a client follows
+    /// each node only once in a try.
+    fn redirected(&mut self, address: &Address) -> Option<Action<N>> {
+        let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(hint))) =
+            (address.to, self.world.content(address).filter(|_| self.world.follows_redirects)?)
+        else {
+            return None;
+        };
+        let by = self.redirected_by.get_mut(client.0 as usize).filter(|by| !by.contains(&caller.via))?;
+        by.push(self.world.asked_last(client).filter(|via| *via == caller.via)?);
+        let next = NodeId(caller.via.0 % self.world.ids().len() as u32 + 1);
+        Some(Action::Retry { client, via: hint.unwrap_or(next), arrives: true })
     }
 
     /// A client asks the next node for what it waits for, or makes a new call.
@@ -148,7 +167,9 @@ impl<N: Node, O: Observer<N>> FairWeather<'_, N, O> {
         let nodes = self.world.ids().len() as u32;
         let tries = &mut self.tries[client.0 as usize];
         *tries += 1;
-        if let Some(via) = self.world.asked_last(client)
+        // The tries go round all nodes, because a redirect may lead to one that never answers.
+        let first = self.redirected_by[client.0 as usize].drain(..).next();
+        if let Some(via) = self.world.asked_last(client).map(|last| first.unwrap_or(last))
             && *tries <= if nodes > SMALL { nodes + 3 } else { MOST_TRIES }
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });

@@ -46,6 +46,9 @@ pub struct World<N: Node, O> {
     /// The timers of nodes that count ticks, and flush their inputs a little later. Only the drawn schedules read this.
     #[doc(hidden)]
     pub tick_and_flush: Option<[N::Timer; 2]>,
+    /// Whether clients follow redirects in fair weather. It is off by default, so that stored failures end as they did.
+    #[doc(hidden)]
+    pub follows_redirects: bool,
 }
 
 /// What the world keeps for a node and hides from it.
@@ -151,6 +154,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             chance,
             liars: liars.bits(),
             tick_and_flush: None,
+            follows_redirects: false,
         };
         world.effects.set_liars(liars);
         for sentence in liars.sentences() {

@@ -56,7 +56,8 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     let violation =
         if stopped { world.violation().cloned() } else { untimed::Judge::end(&judge, &mut world) };
     if violation.as_ref().is_some_and(is_of_service) && rows.len() < most {
-        let waiting = waiting::<A>(world.calls(), world.now(), A::SERVES_WITHIN);
+        let within = verdict::serves_within::<A>().unwrap_or(A::SERVES_WITHIN);
+        let waiting = waiting::<A>(world.calls(), world.now(), within);
         owed::<A>(world.nodes()).into_iter().chain(waiting).for_each(|row| rows.untold(row, false));
     }
     let has_answers = world.calls().iter().any(|call| call.returned.is_some());

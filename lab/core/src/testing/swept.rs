@@ -37,6 +37,7 @@ use crate::{
 };
 
 const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
+const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
 
 /// Prints a line at once. The test harness would hold back what `eprintln!` prints until the test has ended.
 fn say(line: &str) {
@@ -53,6 +54,7 @@ pub struct Sweep {
     shrinks_for: Duration,
     keep_going: bool,
     shows_settings: bool,
+    optional: &'static [(&'static str, &'static str)],
 }
 
 impl Sweep {
@@ -65,6 +67,7 @@ impl Sweep {
             shrinks_for: limit::USUAL,
             keep_going: false,
             shows_settings: false,
+            optional: &[],
         }
     }
 
@@ -96,6 +99,13 @@ impl Sweep {
     #[must_use]
     pub fn showing_settings(self) -> Sweep {
         Sweep { shows_settings: true, ..self }
+    }
+
+    /// Names properties that not every subject offers, each with what it needs. Those that no seed checks get a note, and no warning.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_optional(self, optional: &'static [(&'static str, &'static str)]) -> Sweep {
+        Sweep { optional, ..self }
     }
 
     /// Applies `SYNOD_SHRINK_SECONDS` and `SYNOD_KEEP_GOING`, if they are set.
@@ -167,8 +177,17 @@ impl Sweep {
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
+        let is_unchecked = |name| coverage.iter().any(|it| it.property == name && it.seeds() == 0);
+        let unchecked = Vec::from_iter(self.optional.iter().filter(|it| is_unchecked(it.0)));
+        if !unchecked.is_empty() {
+            let names =
+                Vec::from_iter(unchecked.iter().map(|(name, needs)| format!("{name} (needs {needs})")));
+            say(&format!("note: {}: not checked: {}", self.test.name, names.join(", ")));
+        }
         for warning in coverage.warnings(tally.runs) {
-            say(&format!("warning: {}: {warning}", self.test.name));
+            if !unchecked.iter().any(|(name, _)| warning.starts_with(name)) {
+                say(&format!("warning: {}: {warning}", self.test.name));
+            }
         }
         let can_spare = |nodes: u32| {
             let tolerance = (subject.tolerance)(&Default::default(), nodes);
@@ -282,14 +301,8 @@ impl Sweep {
         if let Some(violation) = replayed.violation {
             let _muted = step_log::mute();
             let found = Counterexample { violation, ..found };
-            return Err(report(
-                self.subject,
-                &found,
-                None,
-                self.notes(&found, None),
-                &self.test,
-                Some((&kept.path, Ok(()))),
-            ));
+            let notes = self.notes(&found, Some(REPLAYED.to_owned()));
+            return Err(report(self.subject, &found, None, notes, &self.test, Some((&kept.path, Ok(())))));
         }
         if replayed.skipped.is_some() { run_again() } else { Ok(()) }
     }

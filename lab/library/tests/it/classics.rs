@@ -63,6 +63,7 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
 fn the_named_voters_confirm_a_read() {
     let few = |raft: &Raft| vec![1 + raft.term % 3];
     fails(cluster("none").voters(few), "Confirmed Reads violated");
+    fails(cluster("none").voters(|_: &Raft| Vec::new()), "its quorum, which has no members, had not");
     holds(cluster("none").nodes([3]).voters(|_: &Raft| vec![1, 2, 3]), 3);
 }
 

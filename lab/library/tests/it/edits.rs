@@ -85,12 +85,15 @@ fn without_a_version_lost_edits_pass() {
 
 /// The note bypasses the capture of the test harness, so only another process can read it.
 #[test]
-fn only_a_sweep_without_a_version_prints_a_note() {
-    let has_note = |test: &str| {
+fn a_sweep_notes_what_it_has_not_checked() {
+    let printed = |test: &str| {
         let output = Program::test(test).output();
         assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
-        String::from_utf8_lossy(&output.stderr).contains("counts was checked for convergence only")
+        String::from_utf8_lossy(&output.stderr).into_owned()
     };
+    let has_note = |test| printed(test).contains("counts was checked for convergence only");
     assert!(has_note("edits::without_a_version_lost_edits_pass"));
     assert!(!has_note("edits::synced_edits_survive"));
+    let notes = printed("services::a_service_is_checked_against_its_model");
+    assert!(notes.contains("not checked: Election Safety (needs") && !notes.contains("warning"), "{notes}");
 }

@@ -29,6 +29,7 @@ fn a_failure_is_shrunk_kept_filmed_and_replayed() {
 
     let again = buggy.keeping_failures_in(folder()).try_sweep(500..501).unwrap_err();
     assert!(again.contains("  2 actions, in a cluster of 3"), "the kept failure comes first: {again}");
+    assert!(again.contains("this is a replay") && !report.contains("this is a replay"), "{again}");
 }
 
 #[test]

@@ -35,15 +35,18 @@ impl Service for Adder {
     fn call(&mut self, call: Call, number: u64, io: &mut Io) {
         let Adder(id, bug, disk, sums) = self;
         if *id != 1 {
-            return io.redirect(call, (*bug != "refuses").then_some(1));
+            return io.redirect(call, (!bug.starts_with("refuses")).then_some(1));
         }
-        if !sums.contains_key(&call) || *bug == "repeats" {
+        let is_new = !sums.contains_key(&call);
+        if is_new || *bug == "repeats" {
             sums.insert(call, sums.values().max().unwrap_or(&0) + number);
             disk.save(sums);
             disk.sync();
         }
         match *bug {
             "refuses" => io.redirect(call, None),
+            "answers a retry" | "refuses once" if is_new => io.redirect(call, None),
+            "starts late" if io.elapsed().as_secs() < 30 => {}
             "replies in words" => io.reply(call, &"done"),
             _ => io.reply(call, &sums[&call]),
         }
@@ -62,4 +65,11 @@ fn a_service_is_checked_against_its_model() {
     fails(cluster("repeats"), "which the model allows in no order");
     fails(cluster("replies in words"), "the reply \"done\" is no `Output` of the model");
     fails(cluster("refuses"), "Liveness violated");
+}
+
+#[test]
+fn clients_reach_a_service_that_is_hard_to_reach() {
+    for (way, nodes) in [("answers a retry", 11), ("refuses once", 11), ("starts late", 2), ("none", 31)] {
+        holds(cluster(way).nodes([nodes]), 1);
+    }
 }
