@@ -83,7 +83,12 @@ impl Tree {
 
 /// Checks that the leaf has this index in the tree of this size and root (§2.1.3.2).
 pub fn verify_inclusion(leaf: Hash, index: u64, size: u64, proof: &[Hash], root: Hash) -> bool {
-    index < size && climb(leaf, index, size - 1, proof).is_some_and(|(_, whole)| whole == root)
+    implied_root(leaf, index, size, proof) == Some(root)
+}
+
+/// Returns the root that a proof of inclusion leads to. `None`: no tree of this size has such a proof.
+pub(crate) fn implied_root(leaf: Hash, index: u64, size: u64, proof: &[Hash]) -> Option<Hash> {
+    (index < size).then(|| climb(leaf, index, size - 1, proof))?.map(|(_, whole)| whole)
 }
 
 /// Checks that the old tree is a prefix of the new one (§2.1.4.2). An empty old tree is refused, because it would fit any tree.

@@ -1,5 +1,5 @@
 //! Signatures: plain values in simulation, and those of a real scheme where a harness has keys.
-use alloc::{format, string::String, sync::Arc};
+use alloc::{format, string::String, sync::Arc, vec::Vec};
 use core::{fmt, hash::Hasher, panic::RefUnwindSafe};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
@@ -18,6 +18,8 @@ pub struct Signature(Bytes);
 enum Bytes {
     Simulated([u8; 8]),
     Real(Arc<[u8; 64]>),
+    /// The inner signature has no proof itself.
+    WithProof(Arc<(Signature, Vec<u8>)>),
 }
 
 /// The secret key of one real node, and the public keys of all nodes.
@@ -29,6 +31,18 @@ pub trait Keys: fmt::Debug + Send + Sync + RefUnwindSafe {
 }
 
 impl Signature {
+    /// Attaches the proof that a statement is one of several which were signed at once. Only the result of `split` verifies.
+    #[doc(hidden)]
+    pub fn with_proof(&self, proof: Vec<u8>) -> Signature {
+        Signature(Bytes::WithProof(Arc::new((self.split().0.clone(), proof))))
+    }
+
+    /// Returns the plain signature, and the proof if one is attached.
+    #[doc(hidden)]
+    pub fn split(&self) -> (&Signature, Option<&[u8]>) {
+        if let Bytes::WithProof(both) = &self.0 { (&both.0, Some(&both.1)) } else { (self, None) }
+    }
+
     pub(crate) fn new(keys: Option<&dyn Keys>, signer: NodeId, statement: &[u8]) -> Signature {
         if let Some(keys) = keys {
             return Signature(Bytes::Real(Arc::new(keys.sign(statement))));
@@ -52,24 +66,33 @@ impl Signature {
     }
 
     fn hex(&self) -> String {
-        let bytes: &[u8] = match &self.0 {
-            Bytes::Simulated(bytes) => bytes,
-            Bytes::Real(bytes) => &**bytes,
+        let hex = |bytes: &[u8]| {
+            let digits =
+                |byte: &u8| [byte >> 4, byte & 15].map(|half| b"0123456789abcdef"[usize::from(half)]);
+            String::from_utf8(bytes.iter().map(digits).collect::<Vec<_>>().into_flattened())
+                .unwrap_or_default()
         };
-        let digit = |half: u8| char::from(b"0123456789abcdef"[usize::from(half)]);
-        bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
+        match &self.0 {
+            Bytes::Simulated(bytes) => hex(bytes),
+            Bytes::Real(bytes) => hex(&**bytes),
+            Bytes::WithProof(both) => [both.0.hex(), hex(&both.1)].join("+"),
+        }
     }
 
     fn from_hex(text: &str) -> Option<Signature> {
-        fn bytes<const N: usize>(text: &str) -> Option<[u8; N]> {
-            let (mut bytes, mut digits) = ([0; N], text.chars().map(|digit| digit.to_digit(16)));
-            for byte in &mut bytes {
-                *byte = (digits.next()?? << 4 | digits.next()??) as u8;
+        let bytes = |text: &str| {
+            let (mut bytes, digit) = (alloc::vec![0; text.len() / 2], |it: u8| char::from(it).to_digit(16));
+            for (byte, [high, low]) in bytes.iter_mut().zip(text.as_bytes().as_chunks().0) {
+                *byte = (digit(*high)? << 4 | digit(*low)?) as u8;
             }
-            digits.next().is_none().then_some(bytes)
-        }
-        let real = || bytes(text).map(Arc::new).map(Bytes::Real);
-        bytes(text).map(Bytes::Simulated).or_else(real).map(Signature)
+            text.len().is_multiple_of(2).then_some(bytes)
+        };
+        let (plain, proof) = text.split_once('+').map_or((text, None), |(it, proof)| (it, Some(proof)));
+        let plain = Signature(match bytes(plain)?.try_into() {
+            Ok(bytes) => Bytes::Simulated(bytes),
+            Err(bytes) => Bytes::Real(Arc::new(bytes.try_into().ok()?)),
+        });
+        proof.map_or(Some(plain.clone()), |proof| Some(plain.with_proof(bytes(proof)?)))
     }
 }
 

@@ -2,10 +2,11 @@
 //!
 //! TLS proves the sender of a message only to its receiver. A signature proves it to every node, also when a liar passes it on.
 use std::{
+    collections::VecDeque,
     fs::{self, OpenOptions},
     io::Write,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, Mutex, PoisonError},
 };
 
 use ring::{
@@ -72,7 +73,7 @@ pub fn read(folder: &Path, nodes: u32, id: NodeId) -> Result<Arc<dyn Keys>, Erro
         let (secret, public) = (secret(folder, id), public(folder, id));
         return Err(unusable(&secret, &format!("it does not belong to {}", public.display())));
     }
-    Ok(Arc::new(Ed25519 { own, all }))
+    Ok(Arc::new(Ed25519 { own, all, verified: Mutex::default() }))
 }
 
 fn key(path: &Path) -> Result<[u8; 32], Error> {
@@ -92,11 +93,16 @@ fn unusable(path: &Path, why: &str) -> Error {
     ))
 }
 
+/// A node remembers this many valid signatures. The requests that PBFT's gateway signs at once all have the same one.
+const REMEMBERED: usize = 16;
+
 #[derive(Debug)]
 struct Ed25519 {
     own: Ed25519KeyPair,
     /// The key of node 1 comes first.
     all: Vec<[u8; 32]>,
+    /// Each entry is a signer, its signature and the statement. The newest is the first.
+    verified: Mutex<VecDeque<Vec<u8>>>,
 }
 
 impl Keys for Ed25519 {
@@ -106,6 +112,17 @@ impl Keys for Ed25519 {
 
     fn verifies(&self, signer: NodeId, statement: &[u8], signature: &[u8; 64]) -> bool {
         let key = self.all.get((signer.0 as usize).wrapping_sub(1));
-        key.is_some_and(|key| UnparsedPublicKey::new(&ED25519, key).verify(statement, signature).is_ok())
+        let entry = [&signer.0.to_be_bytes()[..], signature, statement].concat();
+        let mut verified = self.verified.lock().unwrap_or_else(PoisonError::into_inner);
+        if verified.contains(&entry) {
+            return true;
+        }
+        let is_valid =
+            key.is_some_and(|key| UnparsedPublicKey::new(&ED25519, key).verify(statement, signature).is_ok());
+        if is_valid {
+            verified.truncate(REMEMBERED - 1);
+            verified.push_front(entry);
+        }
+        is_valid
     }
 }

@@ -33,7 +33,7 @@ impl<S: StateMachine> Replica<S> {
         signed: &Signed<Request<S>>,
         out: &mut Out<S>,
     ) -> Result<(), Invalid> {
-        signed.verify(signed.signer == self.config.gateway(), out)?;
+        signed.verify_request(&self.config, out)?;
         let Request { client, number, .. } = signed.body;
         match self.state.seen(client, number) {
             Seen::Latest(output) => self.reply(vec![Outcome { client, number, output: output.clone() }], out),
@@ -113,7 +113,8 @@ impl<S: StateMachine> Replica<S> {
         let (limit, mut bytes) = (out.threshold("batch_bytes", self.config.batch_bytes()), 0);
         requests.take(self.config.batch as usize).take_while(move |request| {
             let is_first = bytes == 0;
-            bytes += REQUEST_BYTES + weight(&request.body.command);
+            let proof_digits = request.signature.split().1.map_or(0, |proof| 2 * proof.len());
+            bytes += REQUEST_BYTES + proof_digits + weight(&request.body.command);
             is_first || bytes <= limit
         })
     }
@@ -157,7 +158,7 @@ impl<S: StateMachine> Replica<S> {
             return Invalid::Equivocation.unless(accepted.body.digest == claimed);
         }
         Invalid::Digest.unless(digest(batch) == claimed)?;
-        batch.iter().try_for_each(|request| request.verify(request.signer == self.config.gateway(), out))?;
+        batch.iter().try_for_each(|request| request.verify_request(&self.config, out))?;
         // A pre-prepare may arrive after its batch was executed, and others may still need this replica's votes for it.
         let committed = self.disk.log.get(&seq).and_then(Slot::committed_digest);
         Invalid::Malformed

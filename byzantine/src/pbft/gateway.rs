@@ -1,14 +1,21 @@
 //! The paper's client (§4.1). Synod's clients believe the first answer, so this node counts replies for them.
 //!
 //! The gateway belongs to the clients' side: it must not lie, and it keeps nothing over a crash.
-use alloc::collections::BTreeMap;
+use alloc::{collections::BTreeMap, vec::Vec};
+use core::{mem, time::Duration};
 
 use synod_protocol::{Caller, ClientId, NodeId, StateMachine};
 
-use super::{Config, Event, Invalid, Message, Outcome, Reply, Request, Signed, Timer, node::Out};
+use super::{
+    Config, Event, Invalid, Message, Outcome, Reply, Request, Signed, Timer, group::MAX_GROUP, node::Out,
+};
 
 /// The gateway forgets a call after this many retransmissions, unless its client asks again.
 const RETRIES: u32 = 16;
+
+/// While this many calls are open, a new one waits for others, for about the time `HOLD`.
+const BUSY_CALLS: usize = 8;
+const HOLD: Duration = Duration::from_millis(1);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Gateway<S: StateMachine> {
@@ -16,6 +23,8 @@ pub struct Gateway<S: StateMachine> {
     /// A view that some correct replica has reached.
     pub(super) view: u64,
     open: BTreeMap<ClientId, Call<S>>,
+    /// The calls that are not signed yet.
+    held: BTreeMap<ClientId, (Caller, Request<S>)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -29,27 +38,43 @@ struct Call<S: StateMachine> {
 
 impl<S: StateMachine> Gateway<S> {
     pub(super) fn new(config: Config) -> Self {
-        Gateway { config, view: 0, open: BTreeMap::new() }
+        Gateway { config, view: 0, open: BTreeMap::new(), held: BTreeMap::new() }
     }
 
-    /// Signs a call, and sends it to the replica that is probably the primary.
-    ///
-    /// If the client's last call is still unanswered, all replicas get the new one. Otherwise the backups would never hear of a client
-    /// whose deadline is shorter than `retransmit`.
+    /// Submits a call. A busy gateway holds it for a moment, so that one signature serves several calls.
     pub(super) fn on_call(&mut self, caller: Caller, command: &S::Command, out: &mut Out<S>) {
         let Caller { client, number, .. } = caller;
         if let Some(call) = self.open.get_mut(&client).filter(|call| call.caller.number >= number) {
             call.retries_left = RETRIES;
             return;
         }
-        let request = Request { client, number, command: command.clone() };
-        let request = Signed::new(self.config.gateway(), request, out);
-        let (primary, to_all) = (self.config.primary(self.view), self.open.contains_key(&client));
-        for to in self.config.replica_ids().filter(|to| to_all || *to == primary) {
-            out.send(to, Message::Request(request.clone()));
+        let is_first = self.held.is_empty();
+        if self.held.get(&client).is_none_or(|(held, _)| held.number < number) {
+            self.held.insert(client, (caller, Request { client, number, command: command.clone() }));
         }
-        self.open.insert(client, Call { caller, request, retries_left: RETRIES, replies: BTreeMap::new() });
-        self.wait_for(client, out);
+        if self.open.len() < out.threshold("busy_calls", BUSY_CALLS) || self.held.len() == MAX_GROUP {
+            self.submit(out);
+        } else if is_first {
+            out.set_timer(Timer::Status, HOLD..HOLD * 5 / 4);
+        }
+    }
+
+    /// Signs the held calls, and sends them to the replica that is probably the primary.
+    ///
+    /// If a client's last call is still unanswered, all replicas get the new one. Otherwise the backups would never hear of a client
+    /// whose deadline is shorter than `retransmit`.
+    pub(super) fn submit(&mut self, out: &mut Out<S>) {
+        let (callers, requests): (Vec<_>, _) = mem::take(&mut self.held).into_values().unzip();
+        for (caller, request) in callers.into_iter().zip(Signed::together(&self.config, requests, out)) {
+            let client = caller.client;
+            let (primary, to_all) = (self.config.primary(self.view), self.open.contains_key(&client));
+            for to in self.config.replica_ids().filter(|to| to_all || *to == primary) {
+                out.send(to, Message::Request(request.clone()));
+            }
+            self.open
+                .insert(client, Call { caller, request, retries_left: RETRIES, replies: BTreeMap::new() });
+            self.wait_for(client, out);
+        }
     }
 
     /// Sends the request to all replicas. Those that have executed it reply again, and the others begin to watch the primary.
@@ -69,6 +94,12 @@ impl<S: StateMachine> Gateway<S> {
 
     /// Answers each call that now has f + 1 equal results, because one of those comes from a correct replica.
     pub(super) fn on_reply(&mut self, reply: &Signed<Reply<S>>, out: &mut Out<S>) -> Result<(), Invalid> {
+        // The calls of a late reply are answered, so it is not worth verifying.
+        let is_open =
+            |it: &Outcome<S>| self.open.get(&it.client).is_some_and(|call| call.caller.number == it.number);
+        if !reply.body.outcomes.iter().any(is_open) {
+            return Ok(());
+        }
         reply.verify(self.config.is_replica(reply.signer), out)?;
         for Outcome { client, number, output } in &reply.body.outcomes {
             let Some(call) = self.open.get_mut(client).filter(|call| call.caller.number == *number) else {

@@ -13,6 +13,7 @@
 //! | file | paper | job |
 //! |---|---|---|
 //! | `gateway` | §4.1 | the client, which believes f + 1 equal replies |
+//! | `group` | | one signature for the requests that arrive together |
 //! | `agreement` | §4.2 | pre-prepare, prepare, commit, execute |
 //! | `checkpoint`, `transfer` | §4.3 | water marks, and state transfer in verified pieces |
 //! | `view_change` | §4.4, §4.5.2 | replacing a primary |
@@ -26,6 +27,7 @@ mod event;
 mod node;
 mod replica;
 mod gateway;
+mod group;
 mod agreement;
 mod checkpoint;
 mod transfer;

@@ -18,7 +18,7 @@ pub(super) type Out<S> = Effects<Pbft<S>>;
 pub enum Timer {
     /// A request, or a new view, has taken too long.
     View,
-    /// The replica checks whether it has made progress.
+    /// The replica checks whether it has made progress. The gateway signs the calls that it holds.
     Status,
     /// The gateway still lacks replies to this client's call.
     Retry(ClientId),
@@ -45,7 +45,7 @@ impl<S: StateMachine> Node for Pbft<S> {
     type View = View;
 
     const THRESHOLDS: &'static [(&'static str, usize)] =
-        &[("batch_bytes", 700), ("waiting_requests", 3), ("pieces_per_fetch", 4)];
+        &[("batch_bytes", 700), ("waiting_requests", 3), ("pieces_per_fetch", 4), ("busy_calls", 0)];
 
     fn boot(id: NodeId, config: &Config, disk: Disk<S>, out: &mut Out<S>) -> Self {
         match config.is_replica(id) {
@@ -70,6 +70,7 @@ impl<S: StateMachine> Node for Pbft<S> {
             (Pbft::Replica(replica), Timer::View) => replica.on_view_timeout(out),
             (Pbft::Replica(replica), Timer::Status) => replica.on_status_timeout(out),
             (Pbft::Gateway(gateway), Timer::Retry(client)) => gateway.retry(client, out),
+            (Pbft::Gateway(gateway), Timer::Status) => gateway.submit(out),
             _ => {}
         }
     }

@@ -109,7 +109,12 @@ impl<S: StateMachine> Replica<S> {
             Message::Piece(piece) => self.on_piece(from, piece, out)?,
             Message::Reply(_) => return Err(Invalid::Malformed),
         }
-        self.settle(out);
+        // The primary waits for the rest of a group, so that its first request gets no batch of its own. If the rest is lost, any other
+        // message ends the wait.
+        let is_partial = matches!(message, Message::Request(it) if it.signer == from && it.has_followers());
+        if !(is_partial && self.is_primary()) {
+            self.settle(out);
+        }
         Ok(())
     }
 
@@ -129,7 +134,13 @@ impl<S: StateMachine> Replica<S> {
     /// Keeps a vote, also one for a later view, whose pre-prepare may still be on its way.
     fn on_vote(&mut self, signed: &Signed<Vote>, out: &mut Out<S>) -> Result<(), Invalid> {
         let Vote { phase, view, seq, .. } = signed.body;
-        if !self.is_in_window(seq)? {
+        // A vote that comes after its quorum is not worth verifying.
+        let is_late = self.disk.log.get(&seq).is_some_and(|slot| match phase {
+            Phase::Prepare => slot.is_prepared_in(view),
+            Phase::Commit => slot.committed.is_some(),
+            Phase::Checkpoint => false,
+        });
+        if !self.is_in_window(seq)? || is_late {
             return Ok(());
         }
         let known = self.votes.get(&(seq, phase, signed.signer)).map(|known| known.body);

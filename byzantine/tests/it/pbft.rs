@@ -7,6 +7,7 @@ use synod_protocol::{
 };
 
 mod progress;
+mod signatures;
 
 /// Appends digits, so that the result shows the order of all commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
