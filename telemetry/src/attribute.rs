@@ -73,6 +73,7 @@ pub mod key {
     pub const ERROR_TYPE: &str = "error.type";
     pub const SERVICE: &str = "service.name";
     pub const NAMESPACE: &str = "service.namespace";
+    pub const SERVICE_VERSION: &str = "service.version";
     pub const HOST: &str = "host.name";
 
     // Jaeger's own.

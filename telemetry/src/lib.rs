@@ -61,7 +61,7 @@
 pub mod trace_file;
 
 mod narrator;
-pub use narrator::{Milestone, Narrator, Story, Task, Turn, Verdict, first_word};
+pub use narrator::{Milestone, Narrator, Round, Story, Task, Turn, Verdict, first_word};
 
 mod tell;
 pub use tell::{TellError, Teller, tell};

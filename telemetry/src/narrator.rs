@@ -5,7 +5,7 @@ use std::{
 };
 
 use synod_protocol::{
-    ClientId, Effect, Message as _, Node, NodeId, Note, Step,
+    ClientId, Effect, Message as _, Node, NodeId, Note, Step, Time,
     note::{Reply, RoleChange, Term},
 };
 
@@ -213,6 +213,45 @@ pub enum Task {
     Ends { title: String, how: &'static str, is_failure: bool },
 }
 
+/// A round in which one node waits for a quorum, although it has asked nobody: each replica of PBFT sends its vote by itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Round {
+    pub(crate) what: &'static str,
+    pub(crate) began: Time,
+    pub(crate) votes: Vec<(NodeId, Option<Time>)>,
+    pub(crate) calls: Vec<Story>,
+}
+
+impl Round {
+    /// `votes` says when the vote of each other voter came, if it was counted. A round without voters only sends the messages of its
+    /// step. The round has a row in each of its calls, or else in the change of leader that its step completes.
+    pub fn new(
+        what: &'static str,
+        began: Time,
+        votes: Vec<(NodeId, Option<Time>)>,
+        calls: Vec<Story>,
+    ) -> Round {
+        Round { what, began, votes, calls }
+    }
+
+    /// Names the row of the round. The node's own vote counts.
+    pub(crate) fn name(&self) -> String {
+        let (yes, all) = (1 + self.votes.iter().filter_map(|vote| vote.1).count(), 1 + self.votes.len());
+        match (all, &self.calls[..]) {
+            (1, _) => self.what.to_owned(),
+            (_, []) => format!("election: won, {yes} of {all} votes"),
+            _ => format!("{}: {yes} of {all} votes", self.what),
+        }
+    }
+
+    /// Lists the voter, the name and the end of the row of each vote.
+    pub(crate) fn rows(&self, end: Time) -> impl Iterator<Item = (NodeId, &'static str, Time)> {
+        let said = |at: Option<Time>| if at.is_some() { "yes" } else { "no vote in time" };
+        self.votes.iter().map(move |&(voter, at)| (voter, said(at), at.unwrap_or(end)))
+    }
+}
+
 /// An event that is worth a mark on the root of a story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Milestone {
@@ -315,6 +354,17 @@ pub trait Narrator<N: Node> {
         Vec::new()
     }
 
+    /// The rounds that end with the step which [`watch`](Narrator::watch) saw last.
+    fn rounds(&mut self) -> Vec<Round> {
+        Vec::new()
+    }
+
+    /// The call that this message hands to its receiver. A real node writes the rounds of a call only if it got the call so, or from its client.
+    fn carried_call(&self, message: &N::Message) -> Option<Story> {
+        let _ = message;
+        None
+    }
+
     /// How a call ended that was answered so: `done`, or `aborted`.
     fn outcome(&self, response: &N::Response) -> &'static str {
         let _ = response;
@@ -383,6 +433,12 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     }
     fn tasks(&mut self, node: NodeId, event: &N::Event) -> Vec<Task> {
         (**self).tasks(node, event)
+    }
+    fn rounds(&mut self) -> Vec<Round> {
+        (**self).rounds()
+    }
+    fn carried_call(&self, message: &N::Message) -> Option<Story> {
+        (**self).carried_call(message)
     }
     fn outcome(&self, response: &N::Response) -> &'static str {
         (**self).outcome(response)

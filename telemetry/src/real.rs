@@ -30,6 +30,10 @@ mod metrics;
 #[cfg(feature = "nodes")]
 pub use metrics::{Measured, Measurement};
 
+/// The full name of a gRPC method, and a function that names the status code for an answer in JSON.
+#[doc(hidden)]
+pub type Method = (&'static str, fn(&str) -> &'static str);
+
 /// The span that a packet names as its cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Context {

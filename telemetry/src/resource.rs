@@ -19,10 +19,11 @@ pub(crate) fn by_service(spans: &Spans) -> Vec<Vec<(TraceId, &Span)>> {
 }
 
 /// What is true of all spans of a service.
-pub(crate) fn resource(spans: &Spans, service: &str) -> [Attribute; 6] {
+pub(crate) fn resource(spans: &Spans, service: &str) -> [Attribute; 7] {
     [
         Attribute::new(key::SERVICE, service.to_owned()),
         Attribute::new(key::NAMESPACE, spans.namespace()),
+        Attribute::new(key::SERVICE_VERSION, VERSION),
         Attribute::new(key::ALGORITHM, spans.algorithm.clone()),
         Attribute::new(key::SEED, spans.seed),
         // All times are of one clock. Jaeger corrects those of different hosts, and warns of it. Its page knows a host by its address

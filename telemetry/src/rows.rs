@@ -11,7 +11,7 @@ use synod_protocol::{NodeId, Time};
 use crate::{
     attribute::{Attribute, Value, key},
     ids::Ids,
-    narrator::{Story, Task, Turn, Verdict},
+    narrator::{Round, Story, Task, Turn, Verdict},
     span::{Event, Kind, Link, Span, SpanId, Trace},
 };
 
@@ -36,6 +36,10 @@ pub(crate) struct Notes {
     pub(crate) turns: Vec<Noted>,
     /// In the order in which they began.
     pub(crate) tasks: Vec<NotedTask>,
+    /// The rounds of each call by its key, and those of elections under the empty key.
+    rounds: HashMap<String, Vec<(Time, NodeId, At, Round)>>,
+    /// This node leads from its first boot, without an election.
+    pub(crate) first_leader: Option<NodeId>,
     pub(crate) faults: Vec<Event>,
     /// The calls that were recorded from their beginning: each one's key, and the trace with its messages.
     pub(crate) calls: Vec<(String, usize)>,
@@ -70,6 +74,13 @@ impl Notes {
                     task.ended = Some((at, how, is_failure));
                 }
             }
+        }
+    }
+
+    pub(crate) fn round(&mut self, at: Time, node: NodeId, step: At, round: Round) {
+        let keys = round.calls.iter().map(|call| call.key().into_owned());
+        for key in keys.chain(round.calls.is_empty().then(String::new)) {
+            self.rounds.entry(key).or_default().push((at, node, step, round.clone()));
         }
     }
 
@@ -156,7 +167,7 @@ struct Recorded<'a> {
     story_of: &'a HashMap<String, usize>,
     /// What each span caused.
     children: HashMap<SpanId, Vec<At>>,
-    /// The messages for a call that are in another trace, because they are for several.
+    /// The messages of a call, or of the step of a round, that are in another trace.
     shared: HashMap<SpanId, Vec<At>>,
     /// Which call each key is, in the order of the calls.
     call_of: HashMap<&'a str, usize>,
@@ -202,8 +213,9 @@ pub(crate) fn add(
 
 impl<'a> Recorded<'a> {
     fn index(&mut self) {
-        let roots: HashSet<SpanId> =
-            self.notes.calls.iter().map(|(_, trace)| self.traces[*trace].spans[0].id).collect();
+        let steps = self.notes.rounds.values().flatten().map(|(_, _, step, _)| *step);
+        let roots = self.notes.calls.iter().map(|(_, trace)| (*trace, 0)).chain(steps);
+        let roots: HashSet<SpanId> = roots.map(|at| self.span(at).id).collect();
         for (number, trace) in self.traces.iter().enumerate() {
             for (place, span) in trace.spans.iter().enumerate() {
                 let at = (number, place);

@@ -113,7 +113,13 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             self.resumed = Some(step.number);
         }
         match &step.what {
-            What::Booted { effects, .. } => self.booted(node_of(step)?, effects),
+            What::Booted { effects, view, .. } => {
+                let node = node_of(step)?;
+                if self.narrator.leader(view) == Some(node) && !self.lives.contains_key(&node) {
+                    self.notes.first_leader = Some(node);
+                }
+                self.booted(node, effects);
+            }
             What::Handled { packet, input, effects, view, .. } => {
                 let node = node_of(step)?;
                 let handler = match (&**input, packet) {
@@ -123,6 +129,9 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
                     (_, None) => return Err(TellError::NoPacket { step: step.number }),
                 };
                 self.effects(node, handler, effects);
+                for round in self.narrator.rounds() {
+                    self.notes.round(self.now, node, (handler.story, handler.span), round);
+                }
             }
             What::Sent { packet, cause, effect, .. } => {
                 self.sent(node_of(step)?, *packet, *cause, *effect)?;

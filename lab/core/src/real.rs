@@ -128,6 +128,10 @@ impl<N: Node> Tracer<N> for Spans<N> {
         Some(context)
     }
 
+    fn set_method(&mut self, method: spans::Method) {
+        self.0.set_method(method);
+    }
+
     fn flush(&mut self, now: Time) {
         self.0.flush(now);
     }

@@ -265,6 +265,10 @@ impl Machine for Driver {
         Ok(())
     }
 
+    fn set_method(&mut self, method: crate::Method) {
+        self.node.set_method(method);
+    }
+
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire) {
         (self.steps.now, self.synced) = (now, records);
         self.node.emit(&mut self.steps, Plain::Synced { records });

@@ -22,6 +22,7 @@ pub(crate) trait Hosted {
     /// Emits a step that the node has not taken itself. The result goes with a packet that the step sends.
     fn emit(&mut self, steps: &mut Steps, what: Plain<'_>) -> Option<Context>;
     fn flush_spans(&mut self, now: Time);
+    fn set_method(&mut self, method: crate::Method);
 
     fn begin_tick(&mut self);
     /// Disarms the timer that is due first, for [`Input::Timer`]. No timer is taken twice in a tick.
@@ -264,6 +265,10 @@ impl<N: Node> Hosted for Typed<N> {
         if let Some(tracer) = &mut self.spans.0 {
             tracer.flush(now);
         }
+    }
+
+    fn set_method(&mut self, method: crate::Method) {
+        self.spans.0.iter_mut().for_each(|tracer| tracer.set_method(method));
     }
 
     fn begin_tick(&mut self) {

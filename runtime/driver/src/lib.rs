@@ -3,7 +3,9 @@
 //! Only `hosted.rs` and the encoding of snapshots are compiled for each algorithm. Sockets, threads and files are in `synod-runtime`,
 //! which sees only a [`Machine`].
 mod machine;
-pub use machine::{Boot, Context, Encode, Headers, Machine, Parcel, Status, Tracer, Unbooted, Wire, packet};
+pub use machine::{
+    Boot, Context, Encode, Headers, Machine, Method, Parcel, Status, Tracer, Unbooted, Wire, packet,
+};
 
 mod keeper;
 pub use keeper::{EncodeParts, Parts};

@@ -49,6 +49,10 @@ pub struct Boot {
 /// Encodes a node's durable state. That may take long, so another thread can do it.
 pub type Encode = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
+/// The full name of a gRPC method, and a function that names the status code for an answer in JSON.
+#[doc(hidden)]
+pub type Method = (&'static str, fn(&str) -> &'static str);
+
 /// A node that runs. `now` never decreases.
 pub trait Machine {
     /// Hands the node what a peer has sent.
@@ -75,6 +79,10 @@ pub trait Machine {
         parent: Option<Context>,
         wire: &mut dyn Wire,
     ) -> Result<(), String>;
+
+    /// Tells the tracer by which method the next request came.
+    #[doc(hidden)]
+    fn set_method(&mut self, _: Method) {}
 
     /// Lets out the outputs that waited for the first so many records.
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire);
@@ -154,6 +162,9 @@ pub struct Status {
 pub trait Tracer<N: Node> {
     /// `parent` came with the packet that the step takes. If the step sends a packet, the result goes with that.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context>;
+
+    #[doc(hidden)]
+    fn set_method(&mut self, _: Method) {}
 
     /// The server calls this at least ten times a second.
     fn flush(&mut self, now: Time);

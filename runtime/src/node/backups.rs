@@ -54,7 +54,14 @@ impl Service {
         let (reply, answer) = oneshot::channel();
         self.node
             .asks
-            .send(Ask { session: None, request, parent: None, deadline: None, reply })
+            .send(Ask {
+                session: None,
+                method: ("synod.backup.v1.Backup/Take", |_| "OK"),
+                request,
+                parent: None,
+                deadline: None,
+                reply,
+            })
             .await
             .map_err(|_| gone())?;
         let is_answered = matches!(answer.await.map_err(|_| gone())??, (_, Some(Answer::Done(_))));

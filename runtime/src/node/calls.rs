@@ -31,6 +31,7 @@ const MOST_CLIENTS: usize = 1 << 16;
 /// A call on its way to the node.
 pub(super) struct Ask {
     pub(super) session: Option<Session>,
+    pub(super) method: synod_runtime_driver::Method,
     pub(super) request: String,
     pub(super) parent: Option<Context>,
     pub(super) deadline: Option<Instant>,

@@ -262,11 +262,12 @@ impl EventLoop {
         }
     }
 
-    fn ask(&mut self, Ask { session, request, parent, deadline, reply }: Ask) {
+    fn ask(&mut self, Ask { session, method, request, parent, deadline, reply }: Ask) {
         if self.stops_at.is_some() {
             return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));
         }
         let Some(caller) = self.outputs.calls.take(session, deadline, reply, Instant::now()) else { return };
+        self.machine.set_method(method);
         if let Err(why) = self.machine.request(self.now(), caller, &request, parent, &mut self.outputs) {
             let why = format!("this is no request of {}: {}", self.facts.algorithm, printable(&why));
             self.outputs.calls.fail(caller, Status::invalid_argument(why), Instant::now());

@@ -7,7 +7,7 @@ use std::sync::{
 use prost::Message;
 use serde_json::Value as Json;
 use synod_protocol::{Answer, NodeId};
-use synod_runtime_driver::Context;
+use synod_runtime_driver::{Context, Method};
 use tokio::sync::{
     mpsc::{self, error::TrySendError},
     oneshot,
@@ -99,7 +99,12 @@ fn parent<T>(request: &Request<T>) -> Option<Context> {
 }
 
 impl Services {
-    async fn json(&self, of: &Request<impl Call>, request: String) -> Result<String, Unanswered> {
+    async fn json(
+        &self,
+        method: Method,
+        of: &Request<impl Call>,
+        request: String,
+    ) -> Result<String, Unanswered> {
         let deadline = of.extensions().get().map(|Deadline(deadline)| deadline.into_std());
         let (session, parent) = (of.get_ref().session(), parent(of));
         let (reply, answer) = oneshot::channel();
@@ -110,7 +115,7 @@ impl Services {
                 overloaded(self.facts.id, "its queue is full", None)
             }
         };
-        self.asks.try_send(Ask { session, request, parent, deadline, reply }).map_err(busy)?;
+        self.asks.try_send(Ask { session, method, request, parent, deadline, reply }).map_err(busy)?;
         match answer.await.map_err(|_| gone())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
             (session, Some(Answer::Elsewhere(hint))) => Err(Unanswered::Elsewhere(session, hint)),
@@ -129,7 +134,7 @@ impl Services {
         request: fn(&In) -> store::Request<'_>,
         response: fn(store::Response) -> Option<Out>,
     ) -> Answered<Out> {
-        let answer = self.in_any_form(&of, request(of.get_ref())).await;
+        let answer = self.in_any_form((&path[1..], codes::of_answer), &of, request(of.get_ref())).await;
         let read = |json: String| Ok(response(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
         self.or_forward(answer.and_then(read), path, of).await
     }
@@ -137,6 +142,7 @@ impl Services {
     /// Offers the request in each of its forms, until the algorithm reads one.
     async fn in_any_form(
         &self,
+        method: Method,
         of: &Request<impl Call>,
         request: store::Request<'_>,
     ) -> Result<String, Unanswered> {
@@ -149,7 +155,7 @@ impl Services {
         let wraps = self.shared.wraps.load(Relaxed);
         while let Some(request) = next {
             for is_wrapped in [wraps, !wraps] {
-                match self.json(of, request.to_json(is_wrapped)).await {
+                match self.json(method, of, request.to_json(is_wrapped)).await {
                     Err(Unanswered::Failed(status)) if status.message().starts_with("this is no request") => {
                     }
                     answer => {
@@ -337,12 +343,13 @@ impl Calls for Services {
             Err(not_upgraded) if store::needs_names(json) => return Err(not_upgraded),
             Err(_) => None,
         };
+        let method: Method = ("synod.v1.Calls/Call", |_| "OK");
         let is_rewritten = limited.is_some();
-        let mut answer = self.json(&request, limited.unwrap_or_else(|| json.clone())).await;
+        let mut answer = self.json(method, &request, limited.unwrap_or_else(|| json.clone())).await;
         if is_rewritten
             && matches!(&answer, Err(Unanswered::Failed(it)) if it.message().starts_with("this is no request"))
         {
-            answer = self.json(&request, json.clone()).await;
+            answer = self.json(method, &request, json.clone()).await;
         }
         self.or_forward(answer.map(|json| proto::CallResponse { json }), "/synod.v1.Calls/Call", request)
             .await

@@ -3,14 +3,15 @@
 //! Nothing here depends on the algorithm, so it is compiled once.
 use std::{
     collections::{BTreeMap, HashMap},
+    hash::BuildHasher,
     rc::Rc,
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use synod_protocol::{Caller, Loss, NodeId, Time};
+use synod_protocol::{Caller, Digest, Loss, NodeId, Time};
 
 use super::{
-    Batch, Context, Headers, Rules, Settings,
+    Batch, Context, Headers, Method, Rules, Settings,
     elections::{Elections, Note, Pen},
     encode::{Head, Kind, Service},
     span_ids::{SpanIds, root_of},
@@ -19,9 +20,11 @@ use crate::{
     Detail,
     attribute::{Attribute, key},
     ids::{hash, mix},
-    narrator::{Home, Milestone, Sort, Story, StoryId, class_of},
+    narrator::{Home, Milestone, Round, Sort, Story, StoryId, class_of},
     tell::loss_name,
 };
+
+mod rounds;
 
 const SECOND: u64 = 1_000_000_000;
 /// A batch of this size is sent at once.
@@ -47,12 +50,25 @@ pub(super) struct Book {
     ids: SpanIds,
     pub(super) batch: Batch,
     sent_at: u64,
-    stories: HashMap<StoryId, Root>,
+    stories: HashMap<StoryId, Root, Seeded>,
+    /// The method of the next call.
+    pub(super) method: Option<Method>,
     /// The outputs that have not left, by their steps and effects.
     outputs: BTreeMap<(u64, u32), Output>,
     /// The packet of the last step, and when it left. The next step may say that it was dropped.
     leaving: Option<(Output, u64)>,
     elections: Elections,
+}
+
+/// A call is looked up several times, and the usual hasher would take a sixth of the time of its spans.
+struct Seeded(u64);
+
+impl BuildHasher for Seeded {
+    type Hasher = Digest;
+
+    fn build_hasher(&self) -> Digest {
+        Digest::new(self.0)
+    }
 }
 
 /// A span, with what its children inherit.
@@ -73,6 +89,9 @@ struct Root {
     events: Vec<Event>,
     /// The step that answered this call, and when it did.
     answered: Option<(Context, u64)>,
+    method: Option<Method>,
+    /// A call that is redirected has none, because the server may still forward it.
+    status: Option<&'static str>,
 }
 
 type Event = (u64, &'static str, Vec<Attribute>);
@@ -121,7 +140,8 @@ impl Book {
             now: 0,
             batch: Batch::default(),
             sent_at: 0,
-            stories: HashMap::new(),
+            stories: HashMap::with_hasher(Seeded(seed)),
+            method: None,
             outputs: BTreeMap::new(),
             leaving: None,
         }
@@ -184,7 +204,8 @@ impl Book {
     }
 
     fn begin(&self, scope: &Scope, parent: Option<u64>, sort: Sort, name: String) -> Root {
-        Root { scope: scope.clone(), parent, sort, name, start: self.now, events: Vec::new(), answered: None }
+        let (scope, start, events) = (scope.clone(), self.now, Vec::new());
+        Root { scope, parent, sort, name, start, events, answered: None, method: None, status: None }
     }
 
     pub(super) fn called(
@@ -201,10 +222,11 @@ impl Book {
         let decided = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
         let scope = self.root(trace, decided.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
         let name = if scope.context.is_sampled { name() } else { String::new() };
-        let root = self.begin(&scope, parent.map(|parent| parent.span), Sort::Call, name);
+        let mut root = self.begin(&scope, parent.map(|parent| parent.span), Sort::Call, name);
+        root.method = self.method.take();
         let id = StoryId::Call(caller.client, caller.number);
         // A client that tries again at the same node has given the last try up.
-        if let Some(earlier) = self.stories.insert(id.clone(), root) {
+        if let Some(earlier) = self.stories.insert(id.clone(), root).filter(|it| it.sort == Sort::Call) {
             self.write_root(&id, &earlier, Some("tried again"));
         }
         scope.context
@@ -239,6 +261,15 @@ impl Book {
         }
     }
 
+    /// Ends a call that the algorithm has answered. `json` writes the answer.
+    pub(super) fn returned(&mut self, id: &StoryId, outcome: &str, json: &dyn Fn() -> Option<String>) {
+        let Some(mut root) = self.stories.remove(id).filter(|it| it.scope.context.is_sampled) else { return };
+        root.status = root.method.and_then(|(_, status)| Some(status(&json()?)));
+        if root.sort == Sort::Call {
+            self.write_root(id, &root, Some(outcome));
+        }
+    }
+
     fn write_root(&mut self, id: &StoryId, root: &Root, outcome: Option<&str>) {
         let Root { ref scope, parent, start, .. } = *root;
         if !scope.context.is_sampled {
@@ -265,7 +296,14 @@ impl Book {
                 {
                     span.link(step);
                 }
-                if root.sort == Sort::Call && outcome == Some(UNKNOWN) {
+                let is_unanswered = root.sort == Sort::Call && outcome == Some(UNKNOWN);
+                if let Some((method, _)) = root.method {
+                    span.text("rpc.system.name", "grpc");
+                    span.text("rpc.method", method);
+                    let status = root.status.or(is_unanswered.then_some("DEADLINE_EXCEEDED"));
+                    status.inspect(|status| span.text("rpc.response.status_code", status));
+                }
+                if is_unanswered {
                     span.text(key::ERROR_TYPE, "timeout");
                     span.error("the client got no answer");
                 }

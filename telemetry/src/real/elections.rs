@@ -12,7 +12,7 @@
 //! packet: a voter tells its reason, and the winner tells the losers which trace their rows belong to.
 use std::{fmt, mem};
 
-use synod_protocol::{Loss, NodeId};
+use synod_protocol::{Loss, NodeId, Time};
 
 use super::{
     Batch, Context,
@@ -22,7 +22,7 @@ use super::{
 use crate::{
     attribute::{Attribute, key},
     ids::mix,
-    narrator::{Turn, Verdict},
+    narrator::{Round, Turn, Verdict},
 };
 
 /// A winner waits this many nanoseconds for late votes before it writes its trace.
@@ -193,6 +193,17 @@ impl Elections {
         let start = before.and_then(|(_, heard)| heard).unwrap_or(first.began).min(first.began);
         let (root, campaigns) = (pen.new_trace(), mem::take(&mut self.campaigns));
         self.won = Some(Victory { root, title, start, at: pen.now, event, before, campaigns });
+    }
+
+    /// This node has a quorum of votes that it did not ask for, and is about to lead.
+    pub(super) fn collected(&mut self, round: &Round, epoch: u64, step: Context) {
+        let (began, what) = (epoch + round.began.0, round.what);
+        let vote = |&(to, at): &(NodeId, Option<Time>)| {
+            let fate = at.map_or(Fate::Open, |at| Fate::Answered(epoch + at.0, Some(Verdict::yes())));
+            Question { id: 0, to, what, start: began, packet: None, fate }
+        };
+        let (election, asked) = (Some(what.to_owned()), round.votes.iter().map(vote).collect());
+        self.campaigns.push(Campaign { began, step, question: what, election, asked, ended: None });
     }
 
     /// This node leads, or has taken a message of the leader that it follows.
@@ -436,7 +447,7 @@ impl Pen<'_> {
         Context { trace, span: self.ids.random(), is_sampled: true }
     }
 
-    fn row(
+    pub(super) fn row(
         &mut self,
         above: Context,
         service: Service,

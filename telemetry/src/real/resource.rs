@@ -8,6 +8,8 @@ use crate::{
     resource::{SCOPE, VERSION},
 };
 
+const INSTANCE: &str = "service.instance.id";
+
 /// Says whose spans and metrics these are.
 #[derive(Clone, Debug)]
 pub struct Resource {
@@ -28,7 +30,8 @@ impl Resources {
     pub(super) fn new(own: &Resource, variables: &mut Variables<'_>) -> Resources {
         let usual = [
             (key::NAMESPACE, &*own.cluster),
-            ("service.instance.id", &own.node),
+            (INSTANCE, &own.node),
+            (key::SERVICE_VERSION, VERSION),
             (key::ALGORITHM, &own.algorithm),
             (key::HOST, &own.host),
             (key::ADDRESS, &own.host),
@@ -47,6 +50,11 @@ impl Resources {
     pub(super) fn of(&self, service: Service) -> Vec<(String, String)> {
         let Resource { algorithm, node, .. } = &self.own;
         let mut attributes = self.attributes.clone();
+        if let (Service::Peer(peer), false) = (service, attributes.contains_key(key::SERVICE)) {
+            // If the environment names the instances, this node does not know its peer's name.
+            let is_usual = attributes.remove(INSTANCE).as_ref() == Some(node);
+            attributes.extend(is_usual.then(|| (INSTANCE.to_owned(), peer.to_string())));
+        }
         attributes.entry(key::SERVICE.to_owned()).or_insert_with(|| match service {
             Service::Node => format!("{algorithm}-{node}"),
             Service::Peer(peer) => format!("{algorithm}-{peer}"),

@@ -9,7 +9,7 @@ use synod_protocol::{
 };
 
 use super::{
-    Batch, Context, Headers, Rules,
+    Batch, Context, Headers, Method, Rules,
     book::{Book, Scope},
     elections::Note,
     encode::{Head, Kind, Service},
@@ -62,6 +62,12 @@ impl<N: Node> NodeTeller<N> {
         self
     }
 
+    /// Says by which method the next call came.
+    #[doc(hidden)]
+    pub fn set_method(&mut self, method: Method) {
+        self.book.method = Some(method);
+    }
+
     /// Does the same as [`step_with`](NodeTeller::step_with) for packets that carry no headers.
     pub fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
         self.step_with(step, parent, None).map(|(context, _)| context)
@@ -99,6 +105,10 @@ impl<N: Node> NodeTeller<N> {
                     Input::Message(from, message) => {
                         let (kind, question) = (message.kind(), self.narrator.question(message));
                         let packet = parent.map(|parent| Scope::of_packet(parent, headers));
+                        if let Some((call, packet)) = self.narrator.carried_call(message).zip(packet.as_ref())
+                        {
+                            book.adopt(call, packet);
+                        }
                         sender = Some(*from);
                         self.node_step(
                             step.number,
@@ -123,11 +133,13 @@ impl<N: Node> NodeTeller<N> {
                 return Some((book.called(*caller, parent, headers, name), None));
             }
             What::Returned { caller, answer, .. } => {
-                let outcome = match &**answer {
-                    Answer::Done(response) => self.narrator.outcome(response),
-                    Answer::Elsewhere(_) => "elsewhere",
-                };
-                book.end(&StoryId::Call(caller.client, caller.number), outcome);
+                let id = StoryId::Call(caller.client, caller.number);
+                match &**answer {
+                    Answer::Done(it) => {
+                        book.returned(&id, self.narrator.outcome(it), &|| serde_json::to_string(it).ok())
+                    }
+                    Answer::Elsewhere(_) => book.end(&id, "elsewhere"),
+                }
             }
             _ => {}
         }
@@ -160,6 +172,9 @@ impl<N: Node> NodeTeller<N> {
                 now,
             );
         }
+
+        let batches = narrator.rounds().into_iter().filter_map(|round| book.round(&round, scope.context));
+        let batch = batches.collect::<Vec<_>>().pop();
 
         // Only the step of a question has a use for a verdict, and the narrator may format a note to find one.
         let is_asked = matches!(
@@ -200,7 +215,11 @@ impl<N: Node> NodeTeller<N> {
                         _ => book.elections().0.sends(*to, now, &|| narrator.question(message)),
                     };
                     let stories = narrator.message_stories(node, *to, message);
-                    let output = book.output((number, place), &scope, stories, message.kind(), *to);
+                    let (scope, stories) = match &batch {
+                        Some(batch) if !stories.is_empty() => (batch, Vec::new()),
+                        _ => (&scope, stories),
+                    };
+                    let output = book.output((number, place), scope, stories, message.kind(), *to);
                     (output.attributes, output.note) = (fields(&output.scope, message), note);
                 }
                 Effect::Reply(caller, _) => book.reply((number, place), &scope, *caller),

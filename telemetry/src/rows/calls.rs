@@ -49,13 +49,15 @@ fn story(recorded: &Recorded<'_>, nth: usize, changes: &[Row]) -> Row {
     let next = |nth: usize| tries.get(nth + 1).map_or(end, |next| recorded.span(*next).start);
     row.rows =
         tries.iter().enumerate().map(|(nth, at)| attempt(recorded, *at, &root.events, next(nth))).collect();
-    for below in meanwhile(recorded, at, call, end) {
+    let (phases, rounds): (Vec<_>, Vec<_>) = recorded.rounds(call).unzip();
+    for below in meanwhile(recorded, at, call, end).into_iter().chain(rounds) {
         match row.rows.iter_mut().rfind(|attempt| attempt.start <= below.start) {
             Some(attempt) => attempt.rows.push(below),
             None => row.rows.push(below),
         }
     }
     for (attempt, at) in row.rows.iter_mut().zip(&tries) {
+        without(&mut attempt.rows, &phases);
         attempt.rows.sort_by_key(|row| row.start);
         // Nobody else was waited for. What a node says waits until its records are on disk.
         let step = recorded.taken(*at).map(|at| recorded.span(at)).filter(|step| step.end > step.start);
@@ -64,6 +66,12 @@ fn story(recorded: &Recorded<'_>, nth: usize, changes: &[Row]) -> Row {
         }
     }
     row.until(end)
+}
+
+/// Removes the questions that a round shows already. The row of a round is about nothing, and keeps those below it.
+fn without(rows: &mut Vec<Row>, phases: &[&str]) {
+    rows.retain(|row| row.about.as_deref().is_none_or(|about| !phases.contains(&about)));
+    rows.iter_mut().filter(|row| row.about.is_some()).for_each(|row| without(&mut row.rows, phases));
 }
 
 /// What was done for this call by steps that were about something else: with other calls, again, or after a time-out.

@@ -103,6 +103,31 @@ impl<'a> Recorded<'a> {
         exchange
     }
 
+    /// Makes the rows of the rounds that were noted under this key.
+    pub(super) fn rounds(&self, key: &str) -> impl Iterator<Item = (&'static str, Row)> {
+        self.notes.rounds.get(key).into_iter().flatten().map(|(end, node, step, round)| {
+            let row = |node, name: &str, end| Row {
+                links: vec![self.link(*step)],
+                ..Row::new(self.notes.nodes.get(&node).cloned().unwrap_or_default(), name, round.began, end)
+            };
+            let mut whole = row(*node, &round.name(), *end);
+            whole
+                .rows
+                .extend(round.rows(*end).map(|(voter, said, at)| row(voter, said, at).about(round.what)));
+            if round.votes.is_empty() {
+                // What the receivers send back belongs to the next round.
+                let elsewhere = self.shared.get(&self.span(*step).id).into_iter().flatten().copied();
+                let sent = self.exchanges(self.below(*step).chain(elsewhere), None).into_iter();
+                whole
+                    .rows
+                    .extend(sent.map(|it| it.row.until(it.there.map_or(self.end, |at| self.span(at).end))));
+                whole.rows.retain(|row| row.about.as_deref() == Some(round.what));
+                whole.end = whole.rows.iter().map(|row| row.end).fold(*end, Time::max);
+            }
+            (round.what, whole)
+        })
+    }
+
     /// Why no recorded step took this packet.
     pub(super) fn missing(&self, packet: &Span) -> String {
         match (lost(packet), text(packet, key::FATE)) {

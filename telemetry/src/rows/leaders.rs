@@ -48,7 +48,8 @@ struct Changes {
 
 /// All changes of leader, in order.
 pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
-    let mut state = Changes::default();
+    let mut state =
+        Changes { leader: recorded.notes.first_leader.zip(Some(Time::ZERO)), ..Changes::default() };
     for noted in &recorded.notes.turns {
         let (at, node) = (noted.at, noted.node);
         match &noted.turn {
@@ -137,7 +138,10 @@ impl Changes {
         winner: Option<NodeId>,
     ) -> Row {
         let stood = |campaign: &&Campaign| campaign.election.is_some();
-        let first = self.campaigns.iter().filter(stood).map(|campaign| campaign.began).min().unwrap_or(at);
+        let mut rows: Vec<Row> =
+            recorded.rounds("").map(|(_, row)| row).filter(|row| row.end == at).collect();
+        let began = self.campaigns.iter().filter(stood).map(|campaign| campaign.began);
+        let first = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
         let (since, why) = match (&self.vacancy, self.leader) {
             (Some(vacancy), _) => (vacancy.since, vacancy.why.clone()),
             (None, None) => (first, "the first election".to_owned()),
@@ -159,7 +163,7 @@ impl Changes {
         row.events.extend(faults.cloned());
         row.events.extend(winner.map(|_| Event { at, name: LEADS.into(), attributes: Vec::new() }));
         row.links.extend(self.changes.len().checked_sub(1).map(|before| link(recorded.ids, before)));
-        let mut rows: Vec<Row> = self.in_vain(recorded, start, at);
+        rows.extend(self.in_vain(recorded, start, at));
         for campaign in self.campaigns.iter().filter(stood) {
             let is_won = winner == Some(campaign.node) && campaign.ended.is_none();
             rows.push(campaign.election(recorded, at, is_won));

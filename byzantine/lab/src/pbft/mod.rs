@@ -21,6 +21,7 @@ use crate::{
 mod liar;
 mod situations;
 mod shown;
+mod spans;
 mod scopes;
 mod conform;
 
@@ -146,6 +147,8 @@ impl Simulated for Pbft {
     fn real_config(nodes: u32) -> Config {
         Config {
             batch: 64,
+            // Signatures cost the same for a batch of any size, so fewer and larger batches serve more calls.
+            in_flight: 1,
             checkpoint_every: 128,
             window: 384,
             piece_bytes: 1 << 18,
@@ -206,7 +209,7 @@ impl Simulated for Pbft {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn narrator() -> Box<dyn Narrator<PbftNode>> {
-        Box::new(shown::PbftNarrator)
+        Box::new(spans::PbftNarrator::default())
     }
 
     /// Each batch takes two rounds of messages from all to all, so a minute of them makes a large trace.

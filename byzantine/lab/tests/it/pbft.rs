@@ -18,3 +18,16 @@ fn one_liar_too_many_breaks_pbft() {
     let tally = checks::swept::<Pbft>(5, Pbft::FAULTS, &[("nodes", "5"), ("liars.twins", "2")]);
     assert!(!tally.violated.is_empty());
 }
+
+#[test]
+fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {
+    let rows = [
+        ("view : n leads after n", "election: won,  of  votes"),
+        ("election: won,  of  votes", "yes (view change)"),
+        ("pre-prepare", "yes (pre-prepare)"),
+        ("prepare:  of  votes", "yes (prepare)"),
+        ("answers", "commit:  of  votes"),
+        ("commit:  of  votes", "no vote in time (commit)"),
+    ];
+    checks::has_rows::<Pbft>(30, &rows);
+}

@@ -29,6 +29,8 @@ struct Span {
     id: String,
     parent: String,
     tracestate: String,
+    /// The values of the attributes `rpc.*`.
+    rpc: Vec<String>,
     kind: u64,
     start: u64,
     end: u64,
@@ -92,16 +94,28 @@ impl Collector {
     fn spans(&self) -> Vec<Span> {
         let mut spans = Vec::new();
         for group in self.groups("resourceSpans") {
-            spans.extend(list(&group["scopeSpans"][0]["spans"]).iter().map(|span| Span {
-                service: attribute(&group, "service.name"),
-                name: text(&span["name"]),
-                trace: text(&span["traceId"]),
-                id: text(&span["spanId"]),
-                parent: text(&span["parentSpanId"]),
-                tracestate: text(&span["traceState"]),
-                kind: span["kind"].as_u64().expect("a kind"),
-                start: text(&span["startTimeUnixNano"]).parse().expect("a time"),
-                end: text(&span["endTimeUnixNano"]).parse().expect("a time"),
+            let [service, instance, version] =
+                ["name", "instance.id", "version"].map(|it| attribute(&group, &format!("service.{it}")));
+            assert!(
+                service.split_once('-').is_none_or(|(_, node)| node == instance),
+                "{service} at {instance}"
+            );
+            assert_eq!(version, env!("CARGO_PKG_VERSION"));
+            spans.extend(list(&group["scopeSpans"][0]["spans"]).iter().map(|span| {
+                Span {
+                    service: service.clone(),
+                    name: text(&span["name"]),
+                    trace: text(&span["traceId"]),
+                    id: text(&span["spanId"]),
+                    parent: text(&span["parentSpanId"]),
+                    tracestate: text(&span["traceState"]),
+                    rpc: (list(&span["attributes"]).iter().filter(|it| text(&it["key"]).starts_with("rpc.")))
+                        .map(|it| text(&it["value"]["stringValue"]))
+                        .collect(),
+                    kind: span["kind"].as_u64().expect("a kind"),
+                    start: text(&span["startTimeUnixNano"]).parse().expect("a time"),
+                    end: text(&span["endTimeUnixNano"]).parse().expect("a time"),
+                }
             }));
         }
         spans
@@ -220,6 +234,7 @@ fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_eve
             packet.name.ends_with(&step.service.replace("raft-", " to ")) && packet.service != step.service
         );
         assert_eq!((&*call.name, &*call.parent), ("put", "00000000000000aa"));
+        assert_eq!(call.rpc, ["grpc", "synod.v1.Kv/Put", "OK"]);
         assert_eq!([call.kind, packet.kind, step.kind], [2, 4, 5], "SERVER, PRODUCER, CONSUMER");
     }
 }
@@ -324,4 +339,26 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
             .expect("it is there")
             .contains("routes")
     );
+}
+
+#[test]
+fn a_put_of_pbft_has_three_phases_and_a_view_change_has_its_votes() {
+    let (collector, folder) = (Collector::start(), folder("spans-pbft"));
+    let port = format!("--port={}", synod_runtime::free_ports(105).expect("there are ports"));
+    let mut command = program(&folder, "cluster pbft --nodes=5 --cuttable --for=5m");
+    command.args([&port, &collector.option()]).env("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json");
+    let cluster = Cuttable(command.start(), folder.clone());
+    let put = || eventually("a put", || cluster.says("kv put a b").starts_with("[0]").then_some(()));
+    put();
+    let call = collector.trace_with("commit: 3 of 4 votes", |_| true);
+    for name in ["pre-prepare", "prepare: 3 of 4 votes", ": yes (prepare)", ": yes (commit)"] {
+        assert!(call.iter().any(|span| span.name.ends_with(name)), "no {name} in {call:#?}");
+    }
+    assert!(call.iter().all(|span| !span.name.starts_with("Prepare")), "{call:#?}");
+    cluster.says("cluster cut 1");
+    put();
+    let change = collector.trace_with("election: won, 3 of 4 votes", |_| true);
+    for name in [" leads after n1", "n1: no answer (view change)", "n4: yes (view change)"] {
+        assert!(change.iter().any(|span| span.name.ends_with(name)), "no {name} in {change:#?}");
+    }
 }

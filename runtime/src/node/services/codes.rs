@@ -78,6 +78,17 @@ where
     }
 }
 
+/// Names the status code that a typed call with this answer gets, for its span.
+pub(super) fn of_answer(json: &str) -> &'static str {
+    match crate::store::Response::read(json).map_err(|status| status.code()) {
+        Ok(_) => "OK",
+        Err(Code::ResourceExhausted) => "RESOURCE_EXHAUSTED",
+        Err(Code::AlreadyExists) => "ALREADY_EXISTS",
+        Err(Code::Aborted) => "ABORTED",
+        Err(_) => "UNIMPLEMENTED",
+    }
+}
+
 /// Reads a `grpc-timeout`: up to eight digits and a unit.
 fn timeout(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1).filter(|digits| *digits <= 8)?)?;

@@ -1,0 +1,222 @@
+//! The traces in Jaeger. They show the phases of a batch and a view change as the primary sees them.
+use std::collections::BTreeMap;
+
+use synod_byzantine::pbft::{Batch, Event, Message, Phase, Record, Timer, View};
+use synod_kv::{Command, Store};
+use synod_protocol::{Effect, Input, NodeId, Note, Place, Step, Time, What};
+use synod_telemetry::{Milestone, Narrator, Round, Story};
+
+use super::PbftNode;
+
+#[derive(Debug, Default)]
+pub(super) struct PbftNarrator {
+    /// No step tells the number of replicas, but the gateway that signs each request is the node after them.
+    replicas: u32,
+    /// The primary of the latest view that is known to have begun.
+    primary: Option<(u64, NodeId)>,
+    /// When each node got each other's latest view change, and the view that it asks for.
+    changes: BTreeMap<(NodeId, NodeId), (u64, Time)>,
+    /// The batches that each primary has not committed, by their numbers.
+    open: BTreeMap<(NodeId, u64), Open>,
+    ended: Vec<Round>,
+}
+
+#[derive(Debug)]
+struct Open {
+    primary: NodeId,
+    calls: Vec<Story>,
+    /// The start of the present phase.
+    since: Time,
+    arrivals: BTreeMap<(Phase, NodeId), Time>,
+}
+
+fn calls(batch: &Batch<Store>) -> Vec<Story> {
+    batch.iter().map(|it| Story::call(it.body.client, it.body.number)).collect()
+}
+
+fn view_change(node: NodeId, view: u64) -> Story {
+    Story::attempt(node, format!("view change view={view} {node}"))
+}
+
+impl PbftNarrator {
+    fn round(
+        &mut self,
+        what: &'static str,
+        since: Time,
+        own: NodeId,
+        votes: &BTreeMap<NodeId, Time>,
+        calls: Vec<Story>,
+    ) {
+        let last = votes.keys().fold(self.replicas, |last, voter| last.max(voter.0));
+        let others = (1..=last).map(NodeId).filter(|voter| *voter != own);
+        self.ended.push(Round::new(
+            what,
+            since,
+            others.map(|it| (it, votes.get(&it).copied())).collect(),
+            calls,
+        ));
+    }
+
+    fn asked(&mut self, node: NodeId, by: NodeId, view: u64, now: Time) {
+        if self.changes.get(&(node, by)).is_none_or(|known| known.0 < view) {
+            self.changes.insert((node, by), (view, now));
+        }
+    }
+
+    /// A null request has no call to show its phases in.
+    fn begin(&mut self, place: (NodeId, u64), primary: NodeId, batch: &Batch<Store>, since: Time) {
+        let open = Open { primary, calls: calls(batch), since, arrivals: BTreeMap::new() };
+        self.open.extend((!batch.is_empty()).then_some((place, open)));
+    }
+
+    /// `leads` says that the step proposes a batch or a new view. A twin signs in another name than `node`.
+    fn written(&mut self, node: NodeId, record: &Record<Store>, leads: bool, now: Time) {
+        let (what, certificate) = match record {
+            Record::Prepared(certificate) => ("prepare", certificate),
+            Record::Committed(decided) => ("commit", &decided.certificate),
+            Record::Accepted(vote, batch) => {
+                self.replicas = batch.first().map_or(self.replicas, |it| it.signer.0.saturating_sub(1));
+                self.primary = Some((vote.body.view, vote.signer));
+                if leads {
+                    self.ended.push(Round::new("pre-prepare", now, Vec::new(), calls(batch)));
+                    self.begin((node, vote.body.seq), vote.signer, batch, now);
+                }
+                return;
+            }
+            Record::Entered(new) => {
+                self.primary = Some((new.body.view, new.signer));
+                self.open.retain(|(at, _), _| *at != node);
+                let came = |voter| {
+                    self.changes.get(&(node, voter)).filter(|it| it.0 == new.body.view).map_or(now, |it| it.1)
+                };
+                let votes: BTreeMap<_, _> =
+                    new.body.view_changes.iter().map(|it| (it.signer, came(it.signer))).collect();
+                if leads {
+                    self.round(
+                        "view change",
+                        votes.values().fold(now, |a, b| a.min(*b)),
+                        new.signer,
+                        &votes,
+                        Vec::new(),
+                    );
+                    for it in new.body.view_changes.iter().flat_map(|change| &change.body.prepared) {
+                        let vote = it.certificate.vote;
+                        if new
+                            .body
+                            .pre_prepares
+                            .iter()
+                            .any(|it| (it.body.seq, it.body.digest) == (vote.seq, vote.digest))
+                        {
+                            self.begin((node, vote.seq), new.signer, &it.batch, now);
+                        }
+                    }
+                }
+                return;
+            }
+            _ => return,
+        };
+        let (phase, place) = (certificate.vote.phase, (node, certificate.vote.seq));
+        let Some(open) = self.open.remove(&place) else { return };
+        let came = |voter| open.arrivals.get(&(phase, voter)).map_or(now, |at| open.since.max(*at));
+        let votes = certificate.signatures.iter().map(|(voter, _)| (*voter, came(*voter))).collect();
+        self.round(what, open.since, open.primary, &votes, open.calls.clone());
+        self.open.extend((phase == Phase::Prepare).then_some((place, Open { since: now, ..open })));
+    }
+}
+
+impl Narrator<PbftNode> for PbftNarrator {
+    fn service(&self, node: NodeId) -> String {
+        format!("pbft-{node}")
+    }
+
+    fn watch(&mut self, step: &Step<'_, PbftNode>) {
+        self.ended.clear();
+        let (Place::Node(node), What::Handled { input, effects, .. }) = (step.place, &step.what) else {
+            return;
+        };
+        let mut leads = false;
+        match &**input {
+            Input::Message(_, Message::Vote(vote)) => {
+                if let Some(open) = self.open.get_mut(&(node, vote.body.seq)) {
+                    open.arrivals.entry((vote.body.phase, vote.signer)).or_insert(step.at);
+                }
+            }
+            Input::Message(from, Message::ViewChange(change)) => {
+                self.asked(node, *from, change.body.view, step.at)
+            }
+            _ => {}
+        }
+        for effect in effects.iter() {
+            match effect {
+                Effect::Event(Event::LeftFor { view, .. }) => self.asked(node, node, *view, step.at),
+                Effect::Event(it) => {
+                    leads = matches!(it, Event::Proposed { .. } | Event::Entered { as_primary: true, .. })
+                }
+                Effect::Persist(record) => self.written(node, record, leads, step.at),
+                _ => {}
+            }
+        }
+    }
+
+    fn rounds(&mut self) -> Vec<Round> {
+        std::mem::take(&mut self.ended)
+    }
+
+    fn carried_call(&self, message: &Message<Store>) -> Option<Story> {
+        let Message::Request(request) = message else { return None };
+        Some(Story::call(request.body.client, request.body.number))
+    }
+
+    fn leader(&self, view: &View) -> Option<NodeId> {
+        let (known, primary) = self.primary.unwrap_or((0, NodeId(1)));
+        (known == view.view && !view.is_changing).then_some(primary)
+    }
+
+    fn milestones(&mut self, node: NodeId, event: &Event) -> Vec<Milestone> {
+        match *event {
+            Event::Entered { view, .. } => vec![Milestone::end(view_change(node, view), "entered")],
+            _ => Vec::new(),
+        }
+    }
+
+    fn timer_story(
+        &mut self,
+        node: NodeId,
+        timer: Timer,
+        effects: &[Effect<PbftNode>],
+        view: &View,
+    ) -> Option<Story> {
+        match timer {
+            Timer::View => Some(view_change(node, view.view)),
+            Timer::Status => Some(Story::background(node, format!("status {node}"))),
+            Timer::Retry(client) => effects.iter().find_map(|effect| match effect {
+                Effect::Send(_, Message::Request(request)) => Some(Story::call(client, request.body.number)),
+                _ => None,
+            }),
+        }
+    }
+
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<Store>) -> Vec<Story> {
+        match message {
+            Message::PrePrepare(_, batch) => calls(batch),
+            _ => Vec::from_iter(self.carried_call(message)),
+        }
+    }
+
+    fn question(&self, message: &Message<Store>) -> Option<&'static str> {
+        match message {
+            Message::Request(_) => Some("request"),
+            Message::PrePrepare(..) => Some("pre-prepare"),
+            Message::NewView(_) => Some("new view"),
+            _ => None,
+        }
+    }
+
+    fn describe(&self, event: &Event) -> Note {
+        event.describe()
+    }
+
+    fn request_title(&self, command: &Command) -> String {
+        command.to_string()
+    }
+}

@@ -1,0 +1,42 @@
+//! Rounds as rows of their calls. Each replica sends its vote to all others, so these messages have a trace of their own.
+use super::{Book, Context, Round, Scope, Service, Sort, Story};
+
+impl Book {
+    /// Remembers the trace of a call whose root is at another node.
+    pub(in crate::real) fn adopt(&mut self, call: Story, packet: &Scope) {
+        let Some(span) = packet.root else { return };
+        let scope = Scope { context: Context { span, ..packet.context }, ..packet.clone() };
+        let root = self.begin(&scope, None, Sort::Plain, String::new());
+        self.stories.entry(call.id).or_insert(root);
+    }
+
+    /// Writes the rows of a round that `step` ends. If the round has no voters, this returns the root of a trace for its messages.
+    pub(in crate::real) fn round(&mut self, round: &Round, step: Context) -> Option<Scope> {
+        if round.calls.is_empty() && self.settings.ratio > 0.0 {
+            self.elections.collected(round, self.epoch, step);
+        }
+        let roots = round.calls.iter().filter_map(|call| self.stories.get(&call.id));
+        let calls: Vec<_> =
+            roots.filter(|it| it.scope.context.is_sampled).map(|it| (it.scope.clone(), it.start)).collect();
+        let batch = round.votes.is_empty().then(|| {
+            let trace = self.new_trace(Sort::Plain).context.trace;
+            self.root(trace, !calls.is_empty(), calls.first().and_then(|(call, _)| call.headers.clone()))
+        });
+        if let Some(scope) = &batch {
+            let root = self.begin(scope, None, Sort::Plain, "batch".to_owned());
+            self.write_root(&round.calls.first()?.id, &root, None);
+        }
+        let (epoch, now, name) = (self.epoch, self.now, round.name());
+        let (cause, mut pen) = (batch.as_ref().map_or(step, |it| it.context), self.elections().1);
+        for (call, arrived) in calls {
+            // The row of a proposal shows how long its call has waited here.
+            let began = if batch.is_some() { arrived } else { epoch + round.began.0 };
+            let row = pen.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
+            for (voter, said, at) in round.rows(synod_protocol::Time(now - epoch)) {
+                let name = format!("{voter}: {said} ({})", round.what);
+                pen.row(row, Service::Peer(voter), &name, (began, epoch + at.0), |_| {});
+            }
+        }
+        batch
+    }
+}
