@@ -17,3 +17,7 @@ groups:
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} cannot use its changed {{ $labels.file }}; its log says why"
+      - alert: SynodStoreNearlyFull
+        expr: synod_store_bytes > 0.8 * synod_store_limit_bytes
+        annotations:
+          summary: "The store of {{ $labels.instance }} is at four fifths of store_limit"

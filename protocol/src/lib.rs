@@ -137,6 +137,7 @@ mod recording;
 pub use recording::Recording;
 
 pub mod link;
+pub mod deployment;
 
 pub mod contract;
 

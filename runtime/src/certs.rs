@@ -11,7 +11,7 @@ use rcgen::{
     KeyPair, KeyUsagePurpose,
 };
 
-use crate::{Config, Error, config::host};
+use crate::{Config, Error, config::host, tls};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
@@ -22,7 +22,7 @@ pub const CLIENT: &str = "client";
 /// there already is kept, so that certificates can be renewed node by node.
 ///
 /// # Errors
-/// The config names no folder for them, or it cannot be written.
+/// The config names no folder for them, it cannot be written, or its authority is another cluster's.
 pub fn write(config: &Config, expires: SystemTime) -> Result<PathBuf, Error> {
     let no_folder =
         || Error::Setup("the config names no folder for them: write `certs = \"certs\"` at its top".into());
@@ -40,7 +40,17 @@ pub fn write(config: &Config, expires: SystemTime) -> Result<PathBuf, Error> {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         params.extended_key_usages.extend((file != CLIENT).then_some(ExtendedKeyUsagePurpose::ServerAuth));
         let key = KeyPair::generate().map_err(unmade)?;
-        save(folder, &file, &params.signed_by(&key, &authority).map_err(unmade)?.pem(), &key)?;
+        let certificate = params.signed_by(&key, &authority).map_err(unmade)?;
+        // The files of a cluster that works must not be replaced by ones that its nodes refuse.
+        tls::verify(&folder.join("ca.pem"), certificate.der(), SystemTime::now().min(expires - DAY / 2)).map_err(|why| {
+            Error::Setup(format!(
+                "{}: ca.pem would not accept new certificates for {} ({why}). The authority was made for another name, or not by this \
+                 command. Give this cluster a `certs` folder of its own",
+                folder.display(),
+                config.name
+            ))
+        })?;
+        save(folder, &file, &certificate.pem(), &key)?;
     }
     Ok(folder.clone())
 }

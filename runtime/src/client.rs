@@ -3,10 +3,7 @@ use std::{cell::Cell, time::Duration};
 
 use synod_protocol::NodeId;
 use thiserror::Error;
-use tokio::{
-    runtime::Runtime,
-    time::{Instant, sleep, sleep_until, timeout},
-};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tonic::{
     Code, Request, Response, Status,
     metadata::AsciiMetadataValue,
@@ -22,10 +19,13 @@ use crate::{
     tls::{self, Tls},
 };
 
+mod blocking;
+pub use blocking::Client;
 mod pacing;
 use pacing::Pacing;
 
-/// A node gets this long for a try. Then the next node is asked.
+/// A node gets this long for a try, and then the next node is asked. Each try that runs out of time doubles that for its node, so that a
+/// long request gets through a slow link.
 const TRY: Duration = Duration::from_secs(1);
 /// The deadline that a try carries is this much later than its end, so that the client's own timer ends the try.
 const GRACE: Duration = Duration::from_millis(20);
@@ -35,6 +35,8 @@ pub(crate) const CLUSTER: &str = "synod-cluster";
 /// A call with this metadata is not forwarded, so that its client learns the leader.
 pub(crate) const FORWARD: &str = "synod-forward";
 pub(crate) const NEVER: &str = "never";
+/// A change of members with this metadata is made even if it leaves no live majority.
+pub(crate) const FORCE: &str = "synod-force";
 /// The response to `Open` names the leader in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 /// A refusal for overload has this fact if the node is answering other calls.
@@ -53,6 +55,7 @@ pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
 struct Named {
     cluster: AsciiMetadataValue,
     follows_leader: bool,
+    forces: bool,
     /// The node refuses a call at once if it cannot answer within this time.
     timeout: Option<Duration>,
 }
@@ -62,6 +65,9 @@ impl Interceptor for Named {
         request.metadata_mut().insert(CLUSTER, self.cluster.clone());
         if self.follows_leader {
             request.metadata_mut().insert(FORWARD, AsciiMetadataValue::from_static(NEVER));
+        }
+        if self.forces {
+            request.metadata_mut().insert(FORCE, AsciiMetadataValue::from_static("true"));
         }
         if let Some(timeout) = self.timeout {
             request.set_timeout(timeout);
@@ -173,10 +179,11 @@ impl Connections {
         let cluster = config.name.clone();
         let name =
             cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is no name of a cluster")))?;
-        let named = Named { cluster: name, follows_leader: only.is_none(), timeout: None };
+        let named = Named { cluster: name, follows_leader: only.is_none(), forces: false, timeout: None };
         let channel = |node: &crate::Member| {
-            let channel = tls::endpoint(config, tls.as_ref(), node.id, &node.address)?.connect_lazy();
-            Ok((node.address.clone(), channel))
+            // On a slow link, a ping waits behind the request.
+            let endpoint = tls::endpoint(config, tls.as_ref(), node.id, &node.address)?;
+            Ok((node.address.clone(), endpoint.keep_alive_timeout(10 * TRY).connect_lazy()))
         };
         let channels = config.nodes.iter().map(channel).collect::<Result<_, Error>>()?;
         Ok(Connections {
@@ -271,16 +278,20 @@ impl Connections {
         // The best news of each node is kept for the error.
         let mut heard: Vec<Option<String>> = vec![None; self.channels.len()];
         let mut is_stranger = vec![false; self.channels.len()];
+        let mut tries = vec![TRY; self.channels.len()];
         let (mut was_redirected, mut may_have_written, mut may_start_over) = (false, false, false);
         self.pacing.begin_call();
         while let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
         {
-            let (address, time) = (&self.channels[self.next].0, TRY.min(left));
+            let (address, time) = (&self.channels[self.next].0, tries[self.next].min(left));
             let channel = self.channel(self.next, Some(time + GRACE));
             let status = match timeout(time, attempt(channel, may_start_over)).await {
                 Ok(Ok(answer)) => return Ok(answer),
                 Ok(Err(status)) => status,
-                Err(_) => Status::deadline_exceeded("it does not answer"),
+                Err(_) => {
+                    tries[self.next] = 2 * time;
+                    Status::deadline_exceeded("it does not answer")
+                }
             };
             if let Some(error) = is_final(address, &status, may_have_written) {
                 return Err(error);
@@ -335,20 +346,29 @@ async fn open(channel: Channel) -> Result<Response<Session>, Status> {
 /// The error of a call that no further try can help. `may_have_written`: an earlier try may have taken effect.
 fn is_final(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
     use Reason::{
-        KeyCollides, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull, ValueTooLong,
+        KeyCollides, NoLiveMajority, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull,
+        StoreLimit, ValueTooLong,
     };
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
         (_, Some(SessionOutdated)) => unknown(),
         // A node gives these refusals without knowing the result of an earlier try. The store's own refusals are that result.
-        (Code::Unimplemented, _) | (_, Some(NotUpgraded | SessionExpired)) if may_have_written => unknown(),
+        (Code::Unimplemented, _) | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit))
+            if may_have_written =>
+        {
+            unknown()
+        }
         (Code::Unimplemented, _) if status.message().is_empty() => {
             Some(CallError::Refused(format!("{address} has no such call; upgrade all nodes")))
         }
         (Code::InvalidArgument | Code::Unimplemented | Code::Aborted | Code::OutOfRange, _)
-        | (_, Some(RequestTooLong | StoreFull | ValueTooLong | KeyCollides | NotUpgraded)) => {
-            Some(CallError::Refused(reason(status)))
-        }
+        | (
+            _,
+            Some(
+                RequestTooLong | StoreFull | ValueTooLong | KeyCollides | NotUpgraded | NoLiveMajority
+                | StoreLimit,
+            ),
+        ) => Some(CallError::Refused(reason(status))),
         _ => None,
     }
 }
@@ -385,92 +405,6 @@ async fn once(channel: Channel, session: Option<Session>, operation: Operation) 
                 .await
                 .map(|it| Outcome::Json(it.into_inner().json))
         }
-    }
-}
-
-/// A client that blocks.
-pub struct Client {
-    connections: Connections,
-    runtime: Runtime,
-}
-
-impl Client {
-    /// # Errors
-    /// The cluster has certificates, and the client's cannot be used.
-    pub fn new(config: &Config) -> Result<Client, Error> {
-        Client::to(config, None)
-    }
-
-    /// A client that makes its calls at this node alone. A follower forwards them to the leader.
-    ///
-    /// # Errors
-    /// The config has no such node, or the client's certificate cannot be used.
-    pub fn at(config: &Config, node: NodeId) -> Result<Client, Error> {
-        Client::to(config, Some(node))
-    }
-
-    fn to(config: &Config, only: Option<NodeId>) -> Result<Client, Error> {
-        let runtime = crate::runtime()?;
-        let connections = runtime.block_on(async { Connections::to(config, only) })?;
-        Ok(Client { connections, runtime })
-    }
-
-    /// # Errors
-    /// The call was refused, or not answered within `patience`.
-    pub fn call(&mut self, operation: &Operation, patience: Duration) -> Result<Outcome, CallError> {
-        self.runtime.block_on(async {
-            let deadline = Instant::now() + patience;
-            let attempt = |channel, session| once(channel, Some(session), operation.clone());
-            self.connections.call_in_new_session(deadline, operation.may_write(), attempt).await
-        })
-    }
-
-    /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of this one.
-    ///
-    /// # Errors
-    /// The call was refused, or not answered within `patience`.
-    pub fn list(
-        &mut self,
-        prefix: &str,
-        after: Option<&str>,
-        patience: Duration,
-    ) -> Result<proto::ListResponse, CallError> {
-        self.runtime.block_on(async {
-            let deadline = Instant::now() + patience;
-            let list = |channel, session| async move {
-                let request = proto::ListRequest {
-                    prefix: prefix.into(),
-                    after: after.map(Into::into),
-                    limit: 0,
-                    session: Some(session),
-                };
-                Ok(KvClient::new(channel).list(request).await?.into_inner())
-            };
-            self.connections.call_in_new_session(deadline, false, list).await
-        })
-    }
-
-    /// Asks all nodes at once. Node 1 comes first.
-    pub fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
-        self.runtime.block_on(self.connections.statuses())
-    }
-
-    /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another cluster.
-    pub fn is_of_another_cluster(why: &str) -> bool {
-        why.starts_with(OTHER_CLUSTER)
-    }
-
-    /// Has one node write a snapshot.
-    ///
-    /// # Errors
-    /// It is not reached, or cannot write one.
-    pub fn snapshot(&self, id: NodeId) -> Result<proto::SnapshotResponse, String> {
-        let place = Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len());
-        let channel = self.connections.channel(place.ok_or("the config has no such node")?, None);
-        let written = self
-            .runtime
-            .block_on(async { AdminClient::new(channel).snapshot(proto::SnapshotRequest {}).await });
-        written.map(Response::into_inner).map_err(|status| reason(&status))
     }
 }
 

@@ -51,6 +51,8 @@ pub struct ConfigFile {
     pub config: Config,
     /// A node with an empty folder waits for all nodes of the config before the cluster begins.
     pub begin_with_all: bool,
+    /// A node takes no write that could grow its store past this many bytes.
+    pub store_limit: Option<u64>,
 }
 
 /// The place is the file, and the line if one is to blame.
@@ -71,6 +73,7 @@ struct Written {
     plaintext: bool,
     #[serde(default)]
     begin_with_all: bool,
+    store_limit: Option<Spanned<toml::Value>>,
     #[serde(default)]
     node: Vec<WrittenNode>,
     #[serde(default)]
@@ -114,8 +117,9 @@ impl ConfigFile {
         let written = toml::from_str::<Written>(text).map_err(misread);
         let checked = |written: Written| {
             let begin_with_all = written.begin_with_all;
+            let store_limit = written.store_limit.as_ref().map(store_limit).transpose()?;
             let config = written.checked(path.parent().unwrap_or(Path::new("")))?;
-            Ok(ConfigFile { path: path.to_owned(), config, begin_with_all })
+            Ok(ConfigFile { path: path.to_owned(), config, begin_with_all, store_limit })
         };
         written.and_then(checked).map_err(|(at, why)| {
             let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
@@ -260,6 +264,15 @@ impl WrittenNode {
             routes: self.routes.iter().map(route).collect::<Result<_, Misfit>>()?,
         })
     }
+}
+
+fn store_limit(written: &Spanned<toml::Value>) -> Result<u64, Misfit> {
+    let bytes = written.get_ref().as_str().and_then(|text| text.parse::<bytesize::ByteSize>().ok());
+    let why = "write a size from \"1KiB\" to \"2GiB\", in quotes";
+    bytes
+        .map(|it| it.0)
+        .filter(|it| (1 << 10..=2 << 30).contains(it))
+        .ok_or((written.span().start, why.into()))
 }
 
 fn path(folder: &Path, written: &Spanned<PathBuf>) -> Result<PathBuf, Misfit> {

@@ -31,7 +31,7 @@ pub use local::{Launch, Local, free_ports};
 pub mod torture;
 
 mod logs;
-pub use logs::{log_to_stderr, warn};
+pub use logs::{flush_log, log_to_stderr, warn};
 
 pub use synod_runtime_driver as driver;
 

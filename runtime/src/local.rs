@@ -83,16 +83,31 @@ impl Local {
     }
 
     pub(crate) fn restart_with(&mut self, id: NodeId, replaced_disk: Option<u64>) -> Result<(), Error> {
+        self.restart_in(id, replaced_disk, None, None)
+    }
+
+    /// Starts a node with a limit on its open files, or with another stderr than its log.
+    pub(crate) fn restart_in(
+        &mut self,
+        id: NodeId,
+        replaced_disk: Option<u64>,
+        max_files: Option<usize>,
+        stderr: Option<Stdio>,
+    ) -> Result<(), Error> {
         if self.pid(id).is_some() {
             return Ok(());
         }
         let path = self.log(id);
         let log = || OpenOptions::new().create(true).append(true).open(&path).map_err(Error::file(&path));
         let mut command = Command::new(&self.launch.program);
+        if let Some(max) = max_files {
+            command = Command::new("sh");
+            command.arg("-c").arg(format!("ulimit -n {max} && exec \"$0\" \"$@\"")).arg(&self.launch.program);
+        }
         command.args(&self.launch.arguments).args(["--id", &id.0.to_string()]);
         command.args(replaced_disk.map(|disk| format!("--replaced-disk={disk}")));
         // In a group of its own, a node does not get the Ctrl-C that is meant for this process.
-        command.stdin(Stdio::piped()).stdout(log()?).stderr(log()?).process_group(0);
+        command.stdin(Stdio::piped()).stdout(log()?).stderr(stderr.unwrap_or(log()?.into())).process_group(0);
         self.children[id.0 as usize - 1] = Some(command.spawn().map_err(Error::file(&self.launch.program))?);
         Ok(())
     }
@@ -118,7 +133,7 @@ impl Local {
     }
 
     /// A child keeps its id until it is waited for, so the signal cannot hit a stranger.
-    fn signal(&self, id: NodeId, signal: Signal) {
+    pub(crate) fn signal(&self, id: NodeId, signal: Signal) {
         self.pid(id).map(|pid| kill(Pid::from_raw(pid as i32), signal));
     }
 

@@ -4,7 +4,13 @@
 //! connections.
 use std::{
     collections::HashMap,
-    sync::{LazyLock, Mutex},
+    io::{self, Write},
+    sync::{
+        LazyLock, Mutex,
+        atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed},
+        mpsc,
+    },
+    thread,
     time::{Duration, Instant},
 };
 
@@ -13,7 +19,61 @@ use tracing_subscriber::{
     filter::Targets, fmt::format::FmtSpan, layer::SubscriberExt, util::SubscriberInitExt,
 };
 
+/// This many lines wait for stderr, and further ones are dropped. A node must not hang because its log collector does.
+const MAX_WAITING: usize = 1_024;
+static WAITING: AtomicUsize = AtomicUsize::new(0);
+pub(crate) static DROPPED: AtomicU64 = AtomicU64::new(0);
+
+/// Hands each line to a thread that writes to stderr.
+#[derive(Clone)]
+struct Lines(mpsc::Sender<Vec<u8>>);
+
+impl Lines {
+    fn start() -> Lines {
+        let (lines, queue) = mpsc::channel::<Vec<u8>>();
+        thread::spawn(move || {
+            let mut reported = 0;
+            for line in queue {
+                DROPPED.fetch_add(io::stderr().write_all(&line).is_err().into(), Relaxed);
+                let new = DROPPED.load(Relaxed) - reported;
+                if new > 0
+                    && writeln!(io::stderr(), "{new} lines were dropped, because stderr took none").is_ok()
+                {
+                    reported += new;
+                }
+                WAITING.fetch_sub(1, Relaxed);
+            }
+        });
+        Lines(lines)
+    }
+}
+
+impl Write for Lines {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        if WAITING.fetch_add(1, Relaxed) >= MAX_WAITING || self.0.send(line.into()).is_err() {
+            WAITING.fetch_sub(1, Relaxed);
+            DROPPED.fetch_add(1, Relaxed);
+        }
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Waits up to two seconds until the log is written. `false`: stderr is full, and printing to it would block.
+pub fn flush_log() -> bool {
+    let began = Instant::now();
+    while WAITING.load(Relaxed) > 0 && began.elapsed() < Duration::from_secs(2) {
+        thread::sleep(Duration::from_millis(1));
+    }
+    WAITING.load(Relaxed) == 0
+}
+
 /// Prints this crate's events from `info` on to stderr, or those that `RUST_LOG` names. An enabled span prints its duration when it closes.
+///
+/// A thread writes the lines, so call [`flush_log`] before the process exits. [`serve`](crate::serve) does that when it returns.
 pub fn log_to_stderr() {
     let usual = || Targets::new().with_target(env!("CARGO_CRATE_NAME"), LevelFilter::INFO);
     let targets = std::env::var("RUST_LOG").ok().and_then(|text| text.parse().ok()).unwrap_or_else(usual);
@@ -22,8 +82,12 @@ pub fn log_to_stderr() {
         .with_target(false)
         .with_span_events(FmtSpan::CLOSE)
         .log_internal_errors(false);
+    let writer = Lines::start();
     // A program that has a subscriber of its own keeps it.
-    let _ = tracing_subscriber::registry().with(lines.with_writer(std::io::stderr)).with(targets).try_init();
+    let _ = tracing_subscriber::registry()
+        .with(lines.with_writer(move || writer.clone()))
+        .with(targets)
+        .try_init();
 }
 
 /// Logs a warning, unless the same one was logged in the last half minute. A peer that tries again and again must not fill the disk.

@@ -9,7 +9,7 @@
 use std::{
     hash::{BuildHasher, RandomState},
     path::PathBuf,
-    sync::{Arc, atomic::AtomicU64},
+    sync::{Arc, Mutex, atomic::AtomicU64},
     time::{Duration, SystemTime},
 };
 
@@ -23,7 +23,8 @@ use crate::{Config, ConfigFile, Error, metrics::Metric, tls::Tls};
 
 mod start;
 mod waiting;
-mod wall_clock;
+mod clock;
+mod signals;
 pub(crate) mod restore;
 mod backups;
 mod members;
@@ -96,6 +97,10 @@ struct Facts {
     members: FirstMembers,
     boots: u64,
     log_was_torn: bool,
+    greeting: outbound::Greeting,
+    clock: clock::Clock,
+    store_limit: Option<u64>,
+    calls: Arc<Mutex<services::Measured>>,
 }
 
 /// A number that ascends with each boot of a node, also over the replacement of its disk.
@@ -103,12 +108,13 @@ fn life(disk: u64, boots: u64) -> u64 {
     (disk << 20).wrapping_add(boots)
 }
 
-/// Runs the node until SIGTERM or SIGINT. It reads its certificates again when they change.
+/// Runs the node until SIGTERM or SIGINT. It reads its certificates again when they change. If the node has not shut down ten seconds
+/// after the signal, the process exits with 10.
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
-    run(options, booting, None)
+    flushed(run(options, booting, None))
 }
 
 /// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
@@ -116,7 +122,12 @@ pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-    run(options, booting, Some(file))
+    flushed(run(options, booting, Some(file)))
+}
+
+fn flushed(result: Result<(), Error>) -> Result<(), Error> {
+    crate::flush_log();
+    result
 }
 
 fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>) -> Result<(), Error> {
@@ -132,10 +143,11 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         || Error::Setup(format!("the config has no node {}: its ids are 1 to {}", id.0, config.nodes.len()));
     let (id, member) = (*id, config.member(*id).ok_or_else(unknown)?);
     let latest = Latest::watch(id, config, Tls::of_node(config, id)?, file.clone())?;
+    places::check_descriptors(config.nodes.len() - 1)?;
+    let (control, mut controls) = mpsc::unbounded_channel();
+    let _signals = signals::listen(control.clone(), options.ends_with_stdin)?;
     let runtime = crate::runtime()?;
     let _inside = runtime.enter();
-    let (control, mut controls) = mpsc::unbounded_channel();
-    stop_on_signals(&control, options.ends_with_stdin)?;
     let bind = || {
         let metrics = member.metrics.as_deref();
         Ok::<_, Error>((listener::bind(&member.listen)?, metrics.map(listener::bind).transpose()?))
@@ -150,13 +162,14 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         false => (Arc::new(folder), SEGMENT_BYTES),
     };
     let (cluster, algorithm) = (config.name.clone(), algorithm.clone());
-    let (data, members) = (&member.data, FirstMembers::of(&options));
+    let (data, members) =
+        (&member.data, FirstMembers::new(config, &algorithm, node_config, booting.settings()));
     let known = known::Known::read(data)?;
     let greet = &|greeting: &_, patience| {
         let now = latest.get();
         runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, patience))
     };
-    let begins_with_all = file.is_some_and(|file| file.begin_with_all);
+    let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
     let start =
         Start { options: &options, data, folder, segment_bytes, members: &members, greet, begins_with_all };
     let mut started = start.open(&mut *booting)?;
@@ -168,8 +181,12 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let Opened { log, identity, snapshot_bytes, was_torn } = opened;
     let (listener, metrics_listener) = bind()?;
     let (disk, boots, records) = (identity.disk, identity.boots, log.records());
-    let (life, (booted, wall), node_config) = (life(disk, boots), wall_clock::read(), node_config.clone());
-    booting.set_wall_clock(wall);
+    let (life, node_config) = (life(disk, boots), node_config.clone());
+    let mut clock = clock::Clock::start(booting.clock_bound());
+    if options.is_forgetful && data.join("wrong-clock").exists() {
+        clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
+    }
+    booting.set_wall_clock(clock.at_boot);
     let recorder = options.record.as_ref().map(|folder| {
         let (cluster, algorithm, node_config) = (cluster.clone(), algorithm.clone(), node_config.clone());
         let nodes = config.nodes.len() as u32;
@@ -192,13 +209,20 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         members,
         boots,
         log_was_torn: was_torn,
+        greeting,
+        clock,
+        store_limit,
+        calls: Arc::default(),
     });
-    let peers = outbound::Peers::start(&latest, &greeting, &control)?;
+    let peers = outbound::Peers::start(&facts, &control)?;
     let mut outputs =
         Outputs { calls: calls::Calls::new(id, disk, numbers), peers, burst: gate::Burst::new() };
     let seed = RandomState::new().hash_one(life);
     let machine =
         booting.boot(Boot { id, life, disk, records, seed, recorder: recorder.transpose()? }, &mut outputs);
+    if store_limit.is_some() && machine.report().is_none_or(|report| report.store_bytes.is_none()) {
+        crate::warn("`store_limit` has no effect, because this node does not report the size of a store");
+    }
 
     let ((to_node, from_peers), (asks, from_clients)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
     let peer_service = inbound::Service {
@@ -210,7 +234,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     };
     let shared = services::Shared::new(id, known.clone());
     let client_services = services::Services { facts: facts.clone(), asks, control: control.clone(), shared };
-    let health = listener::serve(listener, peer_service, client_services)?;
+    let server = listener::serve(listener, peer_service, client_services)?;
     if let Some(listener) = metrics_listener {
         listener::serve_pages(listener, control.clone());
     }
@@ -232,8 +256,8 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
 
     let disk = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
     let inputs = Inputs { peers: from_peers, clients: from_clients, controls };
-    let event_loop = EventLoop::new(facts, booted, machine, outputs, disk, known, meta);
-    runtime.block_on(event_loop.run(inputs, health))
+    let event_loop = EventLoop::new(facts, machine, outputs, disk, known, meta);
+    runtime.block_on(event_loop.run(inputs, server))
 }
 
 /// Asks the event loop. `None`: it has ended.
@@ -244,21 +268,4 @@ async fn ask<T>(
     let (sender, answer) = oneshot::channel();
     control.send(question(sender)).ok()?;
     answer.await.ok()
-}
-
-fn stop_on_signals(control: &mpsc::UnboundedSender<Control>, ends_with_stdin: bool) -> Result<(), Error> {
-    #[cfg(unix)]
-    for kind in [tokio::signal::unix::SignalKind::terminate(), tokio::signal::unix::SignalKind::interrupt()] {
-        let unheard = |error| Error::Machine(format!("signals cannot be handled: {error}"));
-        let (mut signal, control) = (tokio::signal::unix::signal(kind).map_err(unheard)?, control.clone());
-        tokio::spawn(async move { signal.recv().await.map(|()| control.send(Control::Stop)) });
-    }
-    if ends_with_stdin {
-        let control = control.clone();
-        std::thread::spawn(move || {
-            let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
-            let _ = control.send(Control::Stop);
-        });
-    }
-    Ok(())
 }

@@ -114,6 +114,15 @@ pub(crate) fn limited(json: &str) -> Option<String> {
     serde_json::from_str::<ByNumber>(json).ok()?.named().map(|named| named.to_string())
 }
 
+/// Says whether a request is a write that may grow the store, however it is wrapped.
+pub(crate) fn may_grow(request: &Json) -> bool {
+    let grows = |(name, inner): (&String, &Json)| {
+        ["put", "append", "cas", "load"].contains(&&**name) || may_grow(inner)
+    };
+    request.as_object().is_some_and(|it| it.iter().any(grows))
+        || request.as_array().is_some_and(|it| it.iter().any(may_grow))
+}
+
 /// Says whether this is the store's answer to a read.
 pub(crate) fn answers_a_read(json: &str) -> bool {
     let json = json.strip_prefix(r#"{"Output":"#).unwrap_or(json);
@@ -222,15 +231,6 @@ fn key(name: &str) -> u64 {
         }
     }
 }
-
-/// Finds a number in a node's view under the first of these names that it has. Of a ballot, the first number counts.
-pub(crate) fn number_in(view: &Json, names: &[&str]) -> Option<u64> {
-    let value = names.iter().find_map(|name| view.get(name))?;
-    value.as_u64().or_else(|| value.get("round").or(value.get(0))?.as_u64())
-}
-
-pub(crate) const TERM: &[&str] = &["current_term", "term", "ballot", "promised", "epoch"];
-pub(crate) const COMMIT_INDEX: &[&str] = &["commit_index", "chosen", "committed"];
 
 #[cfg(test)]
 mod tests {

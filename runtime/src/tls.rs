@@ -77,16 +77,8 @@ impl Tls {
         let read = |path| fs::read(path).map_err(|error| unusable(path, &error.to_string()));
         let (ca, own, key) = (read(ca_path)?, read(own_path)?, read(key_path)?);
 
-        let mut roots = RootCertStore::empty();
         let authorities = certificates(ca_path, &ca)?;
-        roots.add_parsable_certificates(authorities.clone());
-        #[allow(
-            deprecated,
-            reason = "the other provider has post-quantum key exchange, and takes minutes more to build"
-        )]
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone()).build();
-        let verifier = verifier.map_err(|error| unusable(ca_path, &error.to_string()))?;
+        let verifier = verifier(&authorities).map_err(|why| unusable(ca_path, &why))?;
         let chain = certificates(own_path, &own)?;
         let verified = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
         verified.map_err(|error| unusable(own_path, &explained(&error)))?;
@@ -98,7 +90,7 @@ impl Tls {
         // The parser's error could quote the key.
         let private =
             PrivateKeyDer::from_pem_slice(&key).map_err(|_| unusable(key_path, "it has no private key"))?;
-        let server = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+        let server = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
         let server = server
             .and_then(|it| it.with_client_cert_verifier(verifier).with_single_cert(chain.clone(), private));
         let mut server = server
@@ -127,6 +119,28 @@ impl Tls {
             _ => Ok(tls),
         }
     }
+}
+
+#[allow(
+    deprecated,
+    reason = "the other provider has post-quantum key exchange, and takes minutes more to build"
+)]
+fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
+
+fn verifier(authorities: &[CertificateDer<'static>]) -> Result<Arc<dyn ClientCertVerifier>, String> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(authorities.to_vec());
+    WebPkiClientVerifier::builder_with_provider(roots.into(), provider()).build().map_err(|it| it.to_string())
+}
+
+/// Checks a certificate as a peer with this `ca.pem` would at that time.
+pub(crate) fn verify(ca: &Path, certificate: &CertificateDer<'_>, at: SystemTime) -> Result<(), String> {
+    let authorities = CertificateDer::pem_file_iter(ca).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let at = UnixTime::since_unix_epoch(at.duration_since(UNIX_EPOCH).unwrap_or_default());
+    let verifier = verifier(&authorities.map_err(|error| error.to_string())?)?;
+    verifier.verify_client_cert(certificate, &[], at).map(drop).map_err(|error| error.to_string())
 }
 
 /// The way to a node at an address. With TLS, whoever answers there must have that node's certificate.

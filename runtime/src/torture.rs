@@ -5,6 +5,7 @@
 //! write can hide a loss.
 use std::{
     collections::BTreeMap,
+    ops::Range,
     path::PathBuf,
     sync::{
         Arc,
@@ -25,6 +26,7 @@ mod clients;
 mod nemesis;
 mod mistakes;
 mod added;
+mod machine;
 mod proxy;
 
 pub use nemesis::Fault;
@@ -94,7 +96,19 @@ pub struct Witness {
 ///
 /// # Errors
 /// The cluster cannot be started or reached.
-pub fn run(mut plan: Plan, tell: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
+pub fn run(plan: Plan, tell: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
+    run_on(plan, None, tell)
+}
+
+/// Runs the plan as [`run`] does. The fault [`Fault::AddedNodes`] listens on these ports, if they are given.
+///
+/// # Errors
+/// The cluster cannot be started or reached.
+pub fn run_on(
+    mut plan: Plan,
+    spare_ports: Option<Range<u16>>,
+    tell: &mut dyn FnMut(Duration, u64, &str),
+) -> Result<Report, Error> {
     crate::runtime()?.block_on(async {
         let mut own = None;
         if let Some((launch, proxies)) = plan.own.take() {
@@ -109,8 +123,9 @@ pub fn run(mut plan: Plan, tell: &mut dyn FnMut(Duration, u64, &str)) -> Result<
         let mut tell = |what: &str| tell(clients.elapsed(), clients.answered(), what);
         let ends = Instant::now() + plan.duration;
         let mut report = Report::default();
-        let mut nemesis = own
-            .map(|(launch, local, links)| nemesis::Nemesis::new(&plan, launch, local, links, &connections));
+        let mut nemesis = own.map(|(launch, local, links)| {
+            nemesis::Nemesis::new(&plan, launch, local, links, &connections, spare_ports)
+        });
         match &mut nemesis {
             Some(nemesis) => nemesis.strike_until(ends, &mut report, &mut tell).await?,
             None => wait_until(ends, &plan.interrupted).await,

@@ -24,6 +24,7 @@ mod torture;
 #[cfg(unix)]
 mod twin;
 mod client;
+mod admin;
 mod recovery;
 mod files;
 
@@ -39,7 +40,7 @@ pub(crate) enum Verb {
     /// Send any request to a real cluster
     Call(client::CallArgs),
     /// Administer a real cluster: status, members, leader, snapshots, backup and restore
-    Admin(client::AdminArgs),
+    Admin(admin::AdminArgs),
     /// Run a Jepsen-style test: inject faults into real processes, and check the clients' history
     #[cfg(unix)]
     Torture(torture::TortureArgs),
@@ -56,7 +57,7 @@ pub(crate) fn carry_out(verb: Verb) -> Result<Exit, Failure> {
         Verb::Node(args) => node::node(args),
         Verb::Kv(args) => client::kv(args),
         Verb::Call(args) => client::call(&args),
-        Verb::Admin(args) => client::admin(args),
+        Verb::Admin(args) => admin::admin(args),
         #[cfg(unix)]
         Verb::Torture(args) => torture::torture(&args),
         Verb::Certs(args) => files::certs(&args),

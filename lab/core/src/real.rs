@@ -74,7 +74,7 @@ pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>
     let rules = Rules::from_environment(&|name| env::var(name).ok());
     let teller = spans.map(|spans| NodeTeller::new(spans, A::narrator()).with(rules));
     let tracer = teller.map(|teller| Box::new(Spans(teller)) as _);
-    Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.unbooted()
+    Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.deployed(A::deployment())
 }
 
 #[inline(never)]

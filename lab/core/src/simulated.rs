@@ -3,7 +3,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::Value as Json;
-use synod_protocol::{Algorithm, ClientId, ConfigOf, Data, Event, Node, NodeId, Note, Signature, What};
+use synod_protocol::{
+    Algorithm, ClientId, ConfigOf, Data, Event, Node, NodeId, Note, Signature, What, deployment::Deployment,
+};
 use synod_simulator::{
     Disagreement, Draws, Fault, KnobError, Predicates, Repeat, Site, Sometimes, Tolerance, from_json,
 };
@@ -56,7 +58,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | Liveness and convergence | [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`unsettled`](Self::unsettled), [`disagreement`](Self::disagreement) |
 /// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`is_whole`](Self::is_whole) |
 /// | Byzantine faults | [`byzantine`](Self::byzantine), [`signed_again`](Self::signed_again), [`COMPOSE`](Self::COMPOSE) |
-/// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
+/// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
 /// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`ask`](Self::ask), [`say`](Self::say), [`summary`](Self::summary) |
 /// | Films (HTML timelines), the stage (debugger) and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`narrator`](Self::narrator) |
@@ -232,6 +234,11 @@ pub trait Simulated: Algorithm {
     /// The settings of real nodes, if the usual ones are made for short runs.
     fn real_config(nodes: u32) -> ConfigOf<Self> {
         Self::config(nodes)
+    }
+
+    /// Tells real nodes which settings may change, when a node is ready, and what its status shows.
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::new()
     }
 
     /// The settings for nodes that may lose their disks and join anew ([`Fault::Wipe`]).

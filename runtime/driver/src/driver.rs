@@ -2,7 +2,7 @@
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
-use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
+use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time, deployment::Report};
 use synod_runtime_log::frame;
 
 use crate::{
@@ -321,6 +321,10 @@ impl Machine for Driver {
             steps: self.steps.next,
             events: self.asked.events.clone(),
         }
+    }
+
+    fn report(&self) -> Option<Report> {
+        self.node.report()
     }
 
     fn waiting(&self) -> usize {

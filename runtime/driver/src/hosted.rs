@@ -4,6 +4,7 @@ use std::{any::Any, borrow::Cow, ops::Range, time::Duration};
 use synod_protocol::{
     self as protocol, Answer, Caller, Effect, Event, Loss, Message, Node, NodeId, PacketId, Place, Step,
     Time, What,
+    deployment::{Deployment, Report},
 };
 use synod_runtime_log::codec;
 
@@ -37,6 +38,7 @@ pub(crate) trait Hosted {
     fn answer_in_json(&self, answer: &AnyAnswer) -> Answer<String>;
 
     fn leads(&self) -> bool;
+    fn report(&self) -> Option<Report>;
     /// The node's view as JSON.
     fn view(&self) -> serde_json::Result<Vec<u8>>;
     fn snapshot(&self) -> Encode;
@@ -116,6 +118,8 @@ pub(crate) struct Booting {
 
 pub(crate) struct Typed<N: Node> {
     node: N,
+    config: N::Config,
+    deployment: Deployment<N>,
     leads: fn(&N) -> bool,
     effects: protocol::Effects<N>,
     keeper: Keeper<N::Durable>,
@@ -155,7 +159,8 @@ impl<N: Node> Typed<N> {
         Booting { disk, records, choices }: Booting,
         steps: &mut Steps,
     ) -> Self {
-        let Replaying { setup: Setup { config, leads, tracer }, durable, origin: clock, keys } = replaying;
+        let Replaying { setup: Setup { config, leads, tracer }, deployment, durable, origin: clock, keys } =
+            replaying;
         let mut effects = protocol::Effects::default();
         effects.set_disk(disk);
         if let Some(keys) = keys {
@@ -164,7 +169,17 @@ impl<N: Node> Typed<N> {
         effects.seed_choices(choices);
         let node = effects.boot(clock, steps.id, &config, durable.clone());
         let (keeper, spans) = (Keeper::start(durable), Spans(tracer));
-        let mut it = Typed { node, leads, effects, keeper, timers: Vec::new(), fired: Vec::new(), spans };
+        let mut it = Typed {
+            node,
+            config,
+            deployment,
+            leads,
+            effects,
+            keeper,
+            timers: Vec::new(),
+            fired: Vec::new(),
+            spans,
+        };
         it.report_choices(steps);
         it.spans.emit(steps, Place::Node(steps.id), None, &mut || {
             let effects = it.effects.as_slice().into();
@@ -318,6 +333,10 @@ impl<N: Node> Hosted for Typed<N> {
 
     fn leads(&self) -> bool {
         (self.leads)(&self.node)
+    }
+
+    fn report(&self) -> Option<Report> {
+        self.deployment.report.map(|report| report(&self.node, &self.config))
     }
 
     fn view(&self) -> serde_json::Result<Vec<u8>> {

@@ -1,8 +1,11 @@
 //! The border between a node with its types and the server around it.
-use std::{io, sync::Arc};
+use std::{io, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;
-use synod_protocol::{Answer, Caller, Keys, Loss, Node, NodeId, PacketId, Step, Time};
+use synod_protocol::{
+    Answer, Caller, Keys, Loss, Node, NodeId, PacketId, Step, Time,
+    deployment::{Report, Settings},
+};
 use synod_runtime_log::Replay;
 
 use crate::Recorder;
@@ -29,6 +32,16 @@ pub trait Unbooted: Replay {
     /// Says whether the node asks for links like TCP, which real nodes do not provide.
     fn needs_connections(&self) -> bool {
         false
+    }
+
+    /// Says which settings may change.
+    fn settings(&self) -> Settings {
+        Settings::default()
+    }
+
+    /// Returns the node's [bound on clocks](Node::clock_bound).
+    fn clock_bound(&self) -> Option<Duration> {
+        None
     }
 }
 
@@ -110,6 +123,11 @@ pub trait Machine {
     }
 
     fn status(&self) -> Status;
+
+    /// `None`: the algorithm declares no report.
+    fn report(&self) -> Option<Report> {
+        None
+    }
 
     /// How many outputs wait for the disk.
     fn waiting(&self) -> usize;

@@ -1,7 +1,10 @@
 //! A node before its boot, while its log is read.
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
-use synod_protocol::{Durable, Keys, Node, Time};
+use synod_protocol::{
+    Durable, Keys, Node, Time,
+    deployment::{Deployment, Settings},
+};
 use synod_runtime_log::{Replay, codec};
 
 use crate::{Boot, Machine, Tracer, Unbooted, Wire, driver::Driver, hosted::Typed};
@@ -17,12 +20,22 @@ pub struct Setup<N: Node> {
 impl<N: Node> Setup<N> {
     /// Hides the node's types.
     pub fn unbooted(self) -> Box<dyn Unbooted> {
-        Box::new(Replaying { setup: self, durable: N::Durable::default(), origin: Time::ZERO, keys: None })
+        self.deployed(Deployment::new())
+    }
+
+    /// Hides the node's types, and keeps what its algorithm declares for real nodes.
+    pub fn deployed(self, deployment: Deployment<N>) -> Box<dyn Unbooted> {
+        Box::new(self.replaying(deployment))
+    }
+
+    pub(crate) fn replaying(self, deployment: Deployment<N>) -> Replaying<N> {
+        Replaying { setup: self, deployment, durable: N::Durable::default(), origin: Time::ZERO, keys: None }
     }
 }
 
 pub(crate) struct Replaying<N: Node> {
     pub(crate) setup: Setup<N>,
+    pub(crate) deployment: Deployment<N>,
     pub(crate) durable: N::Durable,
     /// The reading of the node's clock at its boot.
     pub(crate) origin: Time,
@@ -49,6 +62,14 @@ impl<N: Node> Unbooted for Replaying<N> {
 
     fn set_wall_clock(&mut self, at_boot: Time) {
         self.origin = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
+    }
+
+    fn settings(&self) -> Settings {
+        self.deployment.settings
+    }
+
+    fn clock_bound(&self) -> Option<Duration> {
+        N::clock_bound(&self.setup.config)
     }
 
     fn needs_connections(&self) -> bool {

@@ -1,6 +1,7 @@
 //! The little that a log needs of a file system, and the operating system's way to provide it.
 use std::{
     borrow::Cow,
+    cell::Cell,
     fs::{self, OpenOptions, TryLockError},
     io::{self, Read, Seek, SeekFrom, Write},
     ops::Range,
@@ -38,13 +39,17 @@ pub struct OsFolder {
 }
 
 impl OsFolder {
-    /// Makes the folder if it is not there, and locks it.
+    /// Makes the folder if it is not there, and locks it. Only their owner may read a new folder and new files.
     ///
     /// # Errors
     /// It cannot be written. [`io::ErrorKind::WouldBlock`] says that another process has it.
     pub fn open(path: &Path) -> io::Result<OsFolder> {
         let missing = path.ancestors().take_while(|it| !it.as_os_str().is_empty() && !it.exists()).count();
         fs::create_dir_all(path)?;
+        #[cfg(unix)]
+        if missing > 0 {
+            fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
+        }
         // A new folder is durable when its parent is.
         path.canonicalize()?.ancestors().skip(1).take(missing).try_for_each(sync_folder)?;
         let lock = read_write(&path.join("lock"))?;
@@ -57,7 +62,10 @@ impl OsFolder {
 }
 
 fn read_write(path: &Path) -> io::Result<fs::File> {
-    OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.read(true).write(true).create(true).truncate(false).open(path)
 }
 
 /// Windows cannot open a folder as a file.
@@ -88,6 +96,34 @@ impl Folder for OsFolder {
 
     fn sync(&self) -> io::Result<()> {
         sync_folder(&self.path)
+    }
+}
+
+/// Remembers the I/O errors of a file. Recovery reports every failure as damage, and an I/O error must not be called that.
+pub(crate) struct Watched {
+    pub(crate) file: Box<dyn File>,
+    pub(crate) error: Cell<Option<io::Error>>,
+}
+
+fn noted<T>(error: &Cell<Option<io::Error>>, result: io::Result<T>) -> io::Result<T> {
+    result.inspect_err(|it| error.set(Some(io::Error::new(it.kind(), it.to_string()))))
+}
+
+impl File for Watched {
+    fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
+        noted(&self.error, self.file.read(range))
+    }
+
+    fn write(&mut self, at: usize, bytes: &[u8]) -> io::Result<()> {
+        noted(&self.error, self.file.write(at, bytes))
+    }
+
+    fn cut(&mut self, at: usize) -> io::Result<()> {
+        noted(&self.error, self.file.cut(at))
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        noted(&self.error, self.file.sync())
     }
 }
 

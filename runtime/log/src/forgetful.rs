@@ -1,12 +1,21 @@
 //! A disk for tests of real processes: killing the process loses what was not synced, as a power failure would.
 //!
 //! The operating system keeps the writes of a killed process in its cache, so SIGKILL alone would never show a missing sync.
-use std::{borrow::Cow, io, ops::Range, path::Path, thread, time::Duration};
+use std::{
+    borrow::Cow,
+    io,
+    ops::Range,
+    path::{Path, PathBuf},
+    thread,
+    time::Duration,
+};
 
 use crate::{File, Folder};
 
 /// Keeps the writes to the files of a folder in this process until they are synced. A sync takes `pause` longer, and stops twice in the
 /// middle of its last write, so that a kill often tears a record.
+///
+/// A sync hangs while the folder has a file named `hung-disk`, and reports a full disk while it has one named `full-disk`.
 #[derive(Debug)]
 pub struct Forgetful<F> {
     pub folder: F,
@@ -17,6 +26,7 @@ struct Cached {
     file: Box<dyn File>,
     writes: Vec<(usize, Vec<u8>)>,
     pause: Duration,
+    folder: PathBuf,
 }
 
 impl<F: Folder> Folder for Forgetful<F> {
@@ -29,7 +39,12 @@ impl<F: Folder> Folder for Forgetful<F> {
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
-        Ok(Box::new(Cached { file: self.folder.open(name)?, writes: Vec::new(), pause: self.pause }))
+        Ok(Box::new(Cached {
+            file: self.folder.open(name)?,
+            writes: Vec::new(),
+            pause: self.pause,
+            folder: self.path().into(),
+        }))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
@@ -61,6 +76,12 @@ impl File for Cached {
     }
 
     fn sync(&mut self) -> io::Result<()> {
+        while self.folder.join("hung-disk").exists() {
+            thread::sleep(Duration::from_millis(20));
+        }
+        if self.folder.join("full-disk").exists() {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         let last = self.writes.pop();
         self.writes.drain(..).try_for_each(|(at, bytes)| self.file.write(at, &bytes))?;
         if let Some((at, bytes)) = last {

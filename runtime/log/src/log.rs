@@ -6,6 +6,7 @@ use std::{io, path::PathBuf, sync::Arc};
 
 use crate::{
     File, Folder, Identity, LogError, Owner,
+    files::Watched,
     segment::{self, Damage, FRAMES, Position},
     snapshot_file,
 };
@@ -95,15 +96,16 @@ impl Log {
             first = next;
         }
         let last = name(SEGMENT, first);
-        let mut file = at.open(&last).map_err(disk(at, &last))?;
-        let unpromised = check_last(&*file).and_then(|()| segment::unpromised(&*file, first));
-        let (offset, frames) = unpromised.map_err(damaged(at, &last))?;
+        let mut file = watch(at, &last)?;
+        let unpromised = check_last(&file).and_then(|()| segment::unpromised(&file, first));
+        let (offset, frames) = unpromised.map_err(failed(at, &last, &file))?;
         // After a failed sync, Linux may keep showing bytes that it will never write. Only a new write makes the next sync take them.
         if !frames.is_empty() {
             file.write(offset, &frames).map_err(disk(at, &last))?;
         }
-        let scanned = segment::recover(&mut *file, Position::first(first), true, &mut take);
-        let scanned = scanned.map_err(damaged(at, &last))?;
+        let scanned = segment::recover(&mut file, Position::first(first), true, &mut take);
+        let scanned = scanned.map_err(failed(at, &last, &file))?;
+        let file = file.file;
         identity.boots += 1;
         write_identity(at, &identity)?;
         remove_replaced(at, snapshot.unwrap_or(0))?;
@@ -258,16 +260,16 @@ fn seal(file: &mut dyn File) -> io::Result<()> {
 /// Reads a segment that has a successor, and returns the length of its frames.
 fn read_sealed(at: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
     let name = name(SEGMENT, first);
-    let mut file = at.open(&name).map_err(disk(at, &name))?;
+    let mut file = watch(at, &name)?;
     let end =
-        segment::scan(&*file, Position::first(first), next, true, take).map_err(damaged(at, &name))?.end;
+        segment::scan(&file, Position::first(first), next, true, take).map_err(failed(at, &name, &file))?.end;
     if end.records != next {
         let what = format!("it has records up to {}, and the next segment begins with {next}", end.records);
         return Err(damaged(at, &name)(Damage { offset: end.offset, what }));
     }
     // A crash may have come between making the successor and sealing this one.
-    if segment::promised(&*file) != Ok(SEALED) {
-        seal(&mut *file).map_err(disk(at, &name))?;
+    if segment::promised(&file) != Ok(SEALED) {
+        seal(&mut file).map_err(disk(at, &name))?;
     }
     Ok(end.offset - FRAMES)
 }
@@ -343,6 +345,15 @@ fn path(at: &dyn Folder, name: &str) -> PathBuf {
 fn disk(at: &dyn Folder, name: &str) -> impl FnOnce(io::Error) -> LogError + use<> {
     let path = path(at, name);
     |source| LogError::Disk { path, source }
+}
+
+fn watch(at: &dyn Folder, name: &str) -> Result<Watched, LogError> {
+    Ok(Watched { file: at.open(name).map_err(disk(at, name))?, error: None.into() })
+}
+
+/// Blames the machine if the file has had an I/O error, and otherwise the file's content.
+fn failed(at: &dyn Folder, name: &str, file: &Watched) -> impl FnOnce(Damage) -> LogError {
+    move |damage| file.error.take().map_or_else(|| damaged(at, name)(damage), disk(at, name))
 }
 
 fn damaged(at: &dyn Folder, name: &str) -> impl FnOnce(Damage) -> LogError + use<> {

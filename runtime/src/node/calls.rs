@@ -1,6 +1,7 @@
 //! The calls of clients that wait for the node's answer, and the sessions that the node gives out.
 use std::{
     collections::HashMap,
+    hash::{BuildHasher, RandomState},
     ops::Range,
     time::{Duration, Instant},
 };
@@ -62,7 +63,16 @@ pub(super) struct Calls {
 pub(super) fn overloaded(id: NodeId, why: &str, expected_wait: Option<Duration>) -> Status {
     let why = format!("this node is overloaded: {why}. This try has not taken effect; try again later");
     let wait = expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string()));
-    Reason::Overloaded.status(why, wait.into_iter().chain([(REFUSED_BY, id.0.to_string())]))
+    let status = Reason::Overloaded.status(why, wait.into_iter().chain([(REFUSED_BY, id.0.to_string())]));
+    pushed_back(status, expected_wait)
+}
+
+/// Tells a gRPC client with a retry policy when to try again. Such a client adds no jitter to a pushback, so the node does.
+pub(super) fn pushed_back(mut status: Status, expected_wait: Option<Duration>) -> Status {
+    let millis = expected_wait.map_or(200, |wait| wait.as_millis().clamp(20, 1_000) as u64);
+    let jittered = millis - RandomState::new().hash_one(0) % (millis / 2);
+    status.metadata_mut().insert("grpc-retry-pushback-ms", jittered.into());
+    status
 }
 
 /// A session as the metadata of an error.

@@ -4,10 +4,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use synod_protocol::{Answer, Caller, Loss, NodeId, Time};
+use synod_protocol::{Answer, Caller, Loss, NodeId, Time, deployment::Report};
 use synod_runtime_driver::{Machine, Parcel, Wire};
 use tokio::{
-    sync::{mpsc, oneshot, watch},
+    sync::{mpsc, oneshot},
     time::{self, sleep},
 };
 use tonic::Status;
@@ -20,11 +20,19 @@ use super::{
     hand_over::HandOver,
     inbound::Arrival,
     known::Known,
+    listener::Serving,
     meta::Meta,
     outbound::Peers,
     readiness::Readiness,
 };
-use crate::{Error, error::printable, metrics::Metric, proto, warn};
+use crate::{
+    Error,
+    error::printable,
+    metrics::Metric,
+    proto,
+    store::{self, Reason},
+    warn,
+};
 
 /// The loop wakes at least so often, to send spans and to end calls that took too long.
 const PULSE: Duration = Duration::from_millis(100);
@@ -34,10 +42,16 @@ const BATCH: usize = 256;
 const MOST_WAITING: (usize, u64) = (1 << 16, 64 << 20);
 /// A node that is asked to stop gives the calls that it has taken this long.
 const DRAIN: Duration = Duration::from_secs(1);
+/// A disk hangs when a write has waited for this many pulses. The node counts pulses, because it may have been frozen itself.
+const HUNG: u32 = 50;
+/// For a shorter request, the store's size at the last pulse is exact enough.
+const LONG_REQUEST: usize = 1 << 10;
 
 pub(super) enum Control {
     Disk(disk::Report),
     Status(oneshot::Sender<proto::StatusResponse>),
+    /// Asks for the algorithm's report, and for the peers that the node reaches.
+    Report(oneshot::Sender<(Report, Vec<NodeId>)>),
     Metrics(oneshot::Sender<Vec<Metric>>),
     /// Asks for a new session, and for the leader that the node knows.
     Open(oneshot::Sender<(proto::Session, Option<u64>)>),
@@ -78,7 +92,6 @@ impl Wire for Outputs {
 
 pub(super) struct EventLoop {
     pub(super) facts: Arc<Facts>,
-    booted: Instant,
     pub(super) machine: Box<dyn Machine>,
     pub(super) outputs: Outputs,
     pub(super) disk: Disk,
@@ -89,8 +102,12 @@ pub(super) struct EventLoop {
     /// How many inputs of peers and of clients waited when the loop last looked.
     pub(super) queued: (usize, usize),
     stops_at: Option<Instant>,
-    /// The leader in the algorithm's view, at the last pulse.
-    leader: Option<u64>,
+    /// The algorithm's report at the last pulse.
+    last_report: Report,
+    /// For how many pulses the log and the file of the peers have each waited for the disk.
+    stalled: [u32; 2],
+    /// Why the node takes no step: its disk hangs, or its clock is wrong. To its peers it looks like a node that has crashed.
+    pub(super) paused: Option<String>,
     pub(super) readiness: Readiness,
     pub(super) hand_over: Option<HandOver>,
 }
@@ -98,7 +115,6 @@ pub(super) struct EventLoop {
 impl EventLoop {
     pub(super) fn new(
         facts: Arc<Facts>,
-        booted: Instant,
         machine: Box<dyn Machine>,
         outputs: Outputs,
         disk: Disk,
@@ -106,10 +122,9 @@ impl EventLoop {
         meta: Meta,
     ) -> EventLoop {
         EventLoop {
-            readiness: Readiness::new(facts.id, &facts.node_config),
+            readiness: Readiness::new(facts.id),
             hand_over: None,
             facts,
-            booted,
             machine,
             outputs,
             disk,
@@ -119,11 +134,13 @@ impl EventLoop {
             refused: 0,
             queued: (0, 0),
             stops_at: None,
-            leader: None,
+            last_report: Report::new(),
+            stalled: [0; 2],
+            paused: None,
         }
     }
 
-    pub(super) async fn run(mut self, mut inputs: Inputs, health: watch::Sender<bool>) -> Result<(), Error> {
+    pub(super) async fn run(mut self, mut inputs: Inputs, serving: Serving) -> Result<(), Error> {
         let (mut pulse, mut has_led) = (time::interval(PULSE), false);
         pulse.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
         let mut timer = std::pin::pin!(sleep(Duration::ZERO));
@@ -132,11 +149,11 @@ impl EventLoop {
             || self.stops_at.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
         {
             let now = self.now();
-            let due = self.machine.tick(now, &mut self.outputs);
+            let due = if self.paused.is_none() { self.machine.tick(now, &mut self.outputs) } else { None };
             self.flush()?;
             let is_busy = due.is_some_and(|due| due <= now);
             if let Some(due) = due.filter(|_| !is_busy) {
-                let deadline = time::Instant::from_std(self.booted) + Duration::from_nanos(due.0);
+                let deadline = time::Instant::from_std(self.facts.clock.booted) + Duration::from_nanos(due.0);
                 // Most steps move a timer to a later time. To wake early now and then is cheaper than to tell tokio each time.
                 if timer.is_elapsed() || deadline < timer.deadline() {
                     timer.as_mut().reset(deadline);
@@ -160,6 +177,8 @@ impl EventLoop {
                 () = tokio::task::yield_now(), if is_busy => {}
                 _ = pulse.tick() => {
                     self.outputs.calls.expire(Instant::now());
+                    let waits = [self.disk.unsynced_bytes > 0, self.known.is_writing()];
+                    self.stalled = [0, 1].map(|at| if waits[at] { self.stalled[at].saturating_add(1) } else { 0 });
                     let leads = self.machine.status().leads;
                     if std::mem::replace(&mut has_led, leads) != leads {
                         tracing::info!("{} {}", self.facts.id, if leads { "leads" } else { "leads no more" });
@@ -167,8 +186,8 @@ impl EventLoop {
                     self.judge_readiness();
                 }
             }
-            if *health.borrow() != self.readiness.why_not.is_none() {
-                health.send_replace(self.readiness.why_not.is_none());
+            if *serving.is_ready.borrow() != self.readiness.why_not.is_none() {
+                serving.is_ready.send_replace(self.readiness.why_not.is_none());
             }
             self.queued = (inputs.peers.len(), inputs.clients.len());
             if has_room {
@@ -179,29 +198,51 @@ impl EventLoop {
             }
         }
         self.flush()?;
-        // The last answers have to get through their sockets.
+        drop(serving.accepting);
+        // The last answers and GOAWAY have to get through their sockets.
         sleep(PULSE / 2).await;
+        if self.is_disk_hung() {
+            return Err(Error::Machine(
+                "the node exits while its disk hangs; nothing that it acknowledged is lost".into(),
+            ));
+        }
         self.disk.close()?;
-        self.known.save();
+        self.known.save().await;
         tracing::info!("{} has shut down", self.facts.id);
         Ok(())
     }
 
+    fn is_disk_hung(&self) -> bool {
+        self.stalled.iter().any(|pulses| *pulses >= HUNG)
+    }
+
     fn judge_readiness(&mut self) {
-        let (status, peers) = (self.machine.status(), self.outputs.peers.reached());
-        self.leader = status.view["leader"].as_u64();
-        for line in self.readiness.judge(&status, &peers, Instant::now()) {
+        let hung = self
+            .is_disk_hung()
+            .then(|| format!("its disk hangs: an fsync has taken more than {:?}", PULSE * HUNG));
+        self.paused = hung.or(self.facts.clock.fault(&self.outputs.peers.offsets()));
+        // Each node with a bound on clocks is paused for a moment after its boot, which is no news.
+        if let Some(why) = self.paused.as_ref().filter(|_| self.facts.clock.booted.elapsed() > 10 * PULSE) {
+            warn(&format!("{} takes no part, because {why}", self.facts.id));
+        }
+        let (events, peers) = (self.machine.status().events, self.outputs.peers.reached());
+        self.last_report = self.report();
+        for line in
+            self.readiness.judge(&self.last_report, &events, &peers, self.paused.as_deref(), Instant::now())
+        {
             tracing::info!("{line}");
         }
-        self.outputs.peers.note_standing(self.readiness.standing);
+        self.outputs.peers.note_standing(self.readiness.standing, self.paused.is_some());
     }
 
     pub(super) fn now(&self) -> Time {
-        Time::ZERO.after(self.booted.elapsed())
+        Time::ZERO.after(self.facts.clock.booted.elapsed())
     }
 
     fn has_room(&self) -> bool {
-        self.machine.waiting() < MOST_WAITING.0 && self.disk.unsynced_bytes < MOST_WAITING.1
+        // A paused node drops its inputs.
+        self.paused.is_some()
+            || self.machine.waiting() < MOST_WAITING.0 && self.disk.unsynced_bytes < MOST_WAITING.1
     }
 
     fn flush(&mut self) -> Result<(), Error> {
@@ -221,6 +262,7 @@ impl EventLoop {
         match control {
             Control::Disk(report) => {
                 if let Some(records) = self.disk.take(report)? {
+                    self.stalled[0] = 0;
                     self.outputs.peers.note_synced(records);
                     self.machine.synced(self.now(), records, &mut self.outputs);
                 }
@@ -229,8 +271,14 @@ impl EventLoop {
                 self.judge_readiness();
                 drop(answer.send(self.status()));
             }
+            Control::Report(answer) => {
+                let reached = self.outputs.peers.reached().into_iter().map(|(peer, _)| peer);
+                drop(answer.send((self.report(), reached.collect())));
+            }
             Control::Metrics(answer) => drop(answer.send(self.metrics())),
-            Control::Open(answer) => drop(answer.send((self.outputs.calls.open(), self.leader))),
+            Control::Open(answer) => {
+                _ = answer.send((self.outputs.calls.open(), self.last_report.leader.map(|it| it.0.into())))
+            }
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
             Control::Stop => drop(self.stops_at.get_or_insert(Instant::now() + DRAIN)),
             Control::Refused(why) => return Err(self.meta.refuse(why)),
@@ -240,6 +288,9 @@ impl EventLoop {
 
     fn arrive(&mut self, Arrival { stream, parcel, room: _room }: Arrival) {
         let from = NodeId(stream.hello.from);
+        if self.paused.is_some() {
+            return;
+        }
         if self.known.has_seen(from, &parcel) {
             self.refused += 1;
             return warn(&format!("{from} repeats old envelopes, which are dropped"));
@@ -262,9 +313,35 @@ impl EventLoop {
         }
     }
 
+    /// Refuses a write that could take the store past `store_limit`. A follower leaves that to its leader, whose store is newer.
+    fn check_store(&self, request: &str) -> Result<(), Status> {
+        let decides = self.last_report.leader.is_none_or(|leader| leader == self.facts.id);
+        let Some(limit) = self.facts.store_limit.filter(|_| decides) else { return Ok(()) };
+        let bytes = if request.len() < LONG_REQUEST {
+            self.last_report.store_bytes
+        } else {
+            self.report().store_bytes
+        };
+        let is_full = |bytes: &u64| bytes + request.len() as u64 > limit;
+        match bytes.filter(is_full).filter(|_| serde_json::from_str(request).is_ok_and(|it| store::may_grow(&it))) {
+            Some(bytes) => Err(Reason::StoreLimit.status(
+                format!("the store has {bytes} bytes, and this write could take it past {limit}; delete keys, or raise `store_limit`"),
+                [],
+            )),
+            None => Ok(()),
+        }
+    }
+
     fn ask(&mut self, Ask { session, method, request, parent, deadline, reply }: Ask) {
         if self.stops_at.is_some() {
             return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));
+        }
+        let paused = self
+            .paused
+            .as_ref()
+            .map(|why| Status::unavailable(format!("this node takes no calls, because {why}")));
+        if let Some(refusal) = paused.or_else(|| self.check_store(&request).err()) {
+            return drop(reply.send(Err(refusal)));
         }
         let Some(caller) = self.outputs.calls.take(session, deadline, reply, Instant::now()) else { return };
         self.machine.set_method(method);

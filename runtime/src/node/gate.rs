@@ -14,7 +14,7 @@ use tonic_types::{ErrorDetails, StatusExt};
 
 use super::{
     listener::Remote,
-    places::{MOST_CLIENTS, Place, Unread},
+    places::{Place, Unread},
 };
 use crate::warn;
 
@@ -58,7 +58,7 @@ where
         let remote = request.extensions().get::<Remote>();
         let place = remote.expect("the listener describes each connection").place.clone();
         if !place.seat_client() && !self.serves_guests {
-            let why = format!("this node has {MOST_CLIENTS} connections of clients, and takes no more");
+            let why = format!("this node has {} connections of clients, and takes no more", place.allowed());
             warn(&format!("a call is refused: {why}"));
             return Box::pin(async { Ok(exhausted("TOO_MANY_CONNECTIONS", why).into_http()) });
         }

@@ -36,7 +36,9 @@ impl EventLoop {
             self.outputs.peers.reached().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
-        let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0)) else { return };
+        let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0) && self.paused.is_none()) else {
+            return;
+        };
         // A recording needs calls that are numbered from 1, so each boot has a client for this one. `Calls::open` gives out no such
         // client, because its clients have a node's id in the bits 10 to 16.
         let client = ClientId(0b111 << 29 | (self.facts.boots as u32 & 0xfff) << 17 | id.0);

@@ -9,7 +9,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::{Instrument, debug_span};
 
-use super::{Facts, known::Known, life, listener::Remote, outbound::Link};
+use super::{Facts, clock::CLOCK, known::Known, life, listener::Remote, outbound::Link};
 use crate::{
     error::printable,
     proto::{
@@ -21,6 +21,7 @@ use crate::{
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const REPORTS: &str = "synod-reports";
+pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MOST_ENVELOPE_BYTES: usize = 64 << 20;
 
 pub(super) struct Arrival {
@@ -55,8 +56,14 @@ fn metadata<M: Message + Default, T>(request: &Request<T>, name: &str) -> Option
     M::decode(request.metadata().get_bin(name)?.to_bytes().ok()?).ok()
 }
 
+/// A stream is not `Sync`, so it cannot be borrowed while the node waits for its disk.
+fn split<T>(request: Request<T>) -> (Request<()>, T) {
+    let (metadata, extensions, message) = request.into_parts();
+    (Request::from_parts(metadata, extensions, ()), message)
+}
+
 impl Service {
-    fn admit<T>(&self, request: &Request<T>) -> Result<Hello, Status> {
+    async fn admit(&self, request: &Request<()>) -> Result<Hello, Status> {
         let Facts { config, id, algorithm, members, .. } = &*self.facts;
         let hello: Hello = metadata(request, HELLO)
             .ok_or_else(|| Status::invalid_argument(format!("the metadata {HELLO} has no Hello")))?;
@@ -75,28 +82,26 @@ impl Service {
             return Err(Status::failed_precondition(why));
         }
         let origin: Option<Origin> = metadata(request, ORIGIN);
-        if let Some(origin) = origin.as_ref().filter(|origin| origin.first_members != members.text) {
-            let theirs = printable(&origin.first_members);
-            return Err(Status::aborted(
-                members.differ((&id.to_string(), &members.text), (&from.to_string(), &theirs)),
-            ));
-        }
+        members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         if from == *id || config.member(from).is_none() {
             return Err(Status::failed_precondition(format!("{from} is no peer of {id} in its config")));
         }
-        self.known.admit(&hello, origin.as_ref(), self.takes_replaced_disks).map(|()| hello)
+        self.known.admit(&hello, origin.as_ref(), self.takes_replaced_disks).await.map(|()| hello)
     }
 }
 
 #[tonic::async_trait]
 impl Progress for Service {
     async fn report(&self, request: Request<Synced>) -> Result<Response<Nothing>, Status> {
-        let from = self.admit(&request)?.from;
-        self.known.note_records(from, request.get_ref().records);
+        let (request, Synced { records, standing }) = split(request);
+        let from = self.admit(&request).await?.from;
+        self.known.note_records(from, records);
         if let Some(link) = &self.wakers[from as usize - 1] {
-            link.hear(request.get_ref().standing);
+            link.hear(standing, request.metadata().contains_key(PAUSED));
         }
-        Ok(Response::new(Nothing {}))
+        let mut response = Response::new(Nothing {});
+        response.metadata_mut().insert(CLOCK, self.facts.clock.read().into());
+        Ok(response)
     }
 }
 
@@ -108,15 +113,16 @@ impl Peer for Service {
         &self,
         request: Request<Streaming<Envelope>>,
     ) -> Result<Response<Self::DeliverStream>, Status> {
+        let (request, envelopes) = split(request);
         let remote =
             request.extensions().get::<Remote>().map(|remote| remote.ip.to_string()).unwrap_or_default();
         let refused =
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
-        let hello = self.admit(&request).inspect_err(refused)?;
+        let hello = self.admit(&request).await.inspect_err(refused)?;
         if let Some(link) = &self.wakers[hello.from as usize - 1] {
             // No report follows a probe, so the last one has to stay.
             if !metadata(&request, ORIGIN).is_some_and(|origin: Origin| origin.is_probe) {
-                link.hear(request.metadata().contains_key(REPORTS).then(Standing::default));
+                link.hear(request.metadata().contains_key(REPORTS).then(Standing::default), false);
             }
             link.wake();
         }
@@ -128,7 +134,7 @@ impl Peer for Service {
         let (stream, to_node) = (Arc::new(Stream { hello, end }), self.to_node.clone());
         tokio::spawn(async move {
             tokio::select! {
-                Err(why) = read(request.into_inner(), &stream, &to_node).instrument(span) => stream.refuse(why),
+                Err(why) = read(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
                 () = stream.end.closed() => {}
             }
         });

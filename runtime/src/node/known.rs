@@ -5,9 +5,10 @@
 //! also keep its latest boot and the length of its log, and refuse a copy of the folder that lacks either.
 use std::{
     collections::{BTreeMap, HashMap},
-    fs, io,
+    fs,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard},
+    thread,
 };
 
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,7 @@ use synod_runtime_driver::Parcel;
 use synod_runtime_log::Identity;
 use tonic::Status;
 
-use super::meta::write_json;
+use super::meta::{read_json, write_json};
 use crate::{
     Config, Error,
     error::printable,
@@ -27,7 +28,11 @@ const PEERS: &str = "peers";
 pub(super) const IDENTITY: &str = "identity";
 
 #[derive(Clone)]
-pub(super) struct Known(Arc<Mutex<Peers>>);
+pub(super) struct Known {
+    peers: Arc<Mutex<Peers>>,
+    /// The thread that writes the file holds this.
+    writing: Arc<tokio::sync::Mutex<()>>,
+}
 
 struct Peers {
     data: PathBuf,
@@ -65,11 +70,8 @@ impl Folder {
     }
 }
 
-fn folders(data: &Path) -> io::Result<BTreeMap<u32, Folder>> {
-    match fs::read(data.join(PEERS)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(BTreeMap::new()),
-        bytes => Ok(serde_json::from_slice(&bytes?)?),
-    }
+fn folders(data: &Path) -> Result<BTreeMap<u32, Folder>, Error> {
+    read_json(data, PEERS)
 }
 
 pub(super) fn identity(data: &Path) -> Option<Identity> {
@@ -78,12 +80,9 @@ pub(super) fn identity(data: &Path) -> Option<Identity> {
 
 impl Known {
     pub(super) fn read(data: &Path) -> Result<Known, Error> {
-        let unread = |error| {
-            Error::Machine(format!("{}: {error}; remove it to go on without it", data.join(PEERS).display()))
-        };
-        let folders = folders(data).map_err(unread)?;
+        let folders = folders(data)?;
         let peers = Peers { data: data.to_owned(), began_with: None, folders, newest: HashMap::new() };
-        Ok(Known(Arc::new(Mutex::new(peers))))
+        Ok(Known { peers: Arc::new(Mutex::new(peers)), writing: Arc::default() })
     }
 
     /// From now on, a peer is admitted only if it began with the same data as this node.
@@ -92,7 +91,7 @@ impl Known {
     }
 
     fn lock(&self) -> MutexGuard<'_, Peers> {
-        self.0.lock().expect("one thread has the lock")
+        self.peers.lock().expect("no thread panics with the lock")
     }
 
     pub(super) fn has_seen(&self, from: NodeId, parcel: &Parcel) -> bool {
@@ -104,15 +103,49 @@ impl Known {
     }
 
     /// Refuses a peer that has lost its folder, or has gone back to an older copy of it. A boot is on the disk before its node is heard.
-    pub(super) fn admit(
+    pub(super) async fn admit(
+        &self,
+        hello: &Hello,
+        origin: Option<&Origin>,
+        takes_replaced_disks: bool,
+    ) -> Result<(), Status> {
+        if self.check(hello, origin, takes_replaced_disks)?.is_none() {
+            return Ok(());
+        }
+        let turn = self.writing.clone().lock_owned().await;
+        let Some(new) = self.check(hello, origin, takes_replaced_disks)? else { return Ok(()) };
+        let (known, &Hello { from, to, .. }, (done, written)) =
+            (self.clone(), hello, tokio::sync::oneshot::channel());
+        // The event loop must not wait for an fsync, which may hang.
+        thread::spawn(move || {
+            let (data, mut folders) = known.copy();
+            folders.insert(from, new);
+            let result = write_json(&data, PEERS, &folders).map(|()| known.lock().folders.insert(from, new));
+            drop((turn, done.send(result.map(drop))));
+        });
+        let written = written.await.unwrap_or_else(|error| Err(std::io::Error::other(error)));
+        written.map_err(|error| Status::unavailable(format!("n{to} cannot write its file {PEERS}: {error}")))
+    }
+
+    pub(super) fn is_writing(&self) -> bool {
+        self.writing.try_lock().is_err()
+    }
+
+    fn copy(&self) -> (PathBuf, BTreeMap<u32, Folder>) {
+        let peers = self.lock();
+        (peers.data.clone(), peers.folders.clone())
+    }
+
+    /// Returns the peer's folder if it has to be written down.
+    fn check(
         &self,
         &Hello { from, to, disk, folder, boots, .. }: &Hello,
         origin: Option<&Origin>,
         takes_replaced_disks: bool,
-    ) -> Result<(), Status> {
+    ) -> Result<Option<Folder>, Status> {
         let stamp = origin.and_then(|origin| origin.stamps.get(&boots).copied());
         let new = Folder { disk, folder, boots, stamp, records: origin.map_or(0, |origin| origin.records) };
-        let peers = &mut *self.lock();
+        let peers = self.lock();
         let known = peers.folders.get(&from);
         let known_disk = known.map_or(0, |known| known.disk);
         // A node of the first release sends no stamps. In a chain without `rejoins`, it takes a replaced disk for a first one.
@@ -149,15 +182,7 @@ impl Known {
             )));
         }
         let is_known = known.is_some_and(|known| (known.disk, known.boots) == (disk, boots));
-        if is_known || origin.is_some_and(|origin| origin.is_probe) {
-            return Ok(());
-        }
-        let mut folders = peers.folders.clone();
-        folders.insert(from, new);
-        write_json(&peers.data, PEERS, &folders)
-            .map_err(|error| Status::unavailable(format!("n{to} cannot write its file {PEERS}: {error}")))?;
-        peers.folders = folders;
-        Ok(())
+        Ok((!is_known && origin.is_none_or(|origin| !origin.is_probe)).then_some(new))
     }
 
     /// The peers whose latest known boot was of the first release.
@@ -171,9 +196,10 @@ impl Known {
     }
 
     /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are true too.
-    pub(super) fn save(&self) {
-        let peers = self.lock();
-        let _ = write_json(&peers.data, PEERS, &peers.folders);
+    pub(super) async fn save(&self) {
+        let _turn = self.writing.lock().await;
+        let (data, folders) = self.copy();
+        let _ = write_json(&data, PEERS, &folders);
     }
 }
 

@@ -63,12 +63,19 @@ pub(super) fn bind(address: &str) -> Result<TcpListener, Error> {
     })
 }
 
-/// Serves peers and clients in tasks of their own. The result tells the health service whether the node is ready.
+/// The event loop's handle to the gRPC server.
+pub(super) struct Serving {
+    pub(super) is_ready: watch::Sender<bool>,
+    /// Dropping this sends GOAWAY on each connection. Open calls still get their answers.
+    pub(super) accepting: oneshot::Sender<()>,
+}
+
+/// Serves peers and clients in tasks of their own.
 pub(super) fn serve(
     listener: TcpListener,
     peers: inbound::Service,
     clients: Services,
-) -> Result<watch::Sender<bool>, Error> {
+) -> Result<Serving, Error> {
     let (health, is_ready) = watch::channel(false);
     let health_service = HealthServer::new(health::Service(is_ready));
     let (places, latest) = (clients.facts.places.clone(), clients.facts.latest.clone());
@@ -79,7 +86,7 @@ pub(super) fn serve(
         builder.register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
     };
     let unreflected = |error| Error::Machine(format!("reflection cannot be served: {error}"));
-    let facts = clients.facts.clone();
+    let (facts, measured) = (clients.facts.clone(), clients.facts.calls.clone());
     let is_meant = move |request: Request<()>| match request.metadata().get(CLUSTER) {
         Some(meant) if meant.as_bytes() != facts.config.name.as_bytes() => Err(Status::permission_denied(
             other_cluster(&facts.config.name, meant.to_str().unwrap_or_default()),
@@ -94,7 +101,9 @@ pub(super) fn serve(
         .max_concurrent_streams(STREAMS_PER_CONNECTION)
         .http2_keepalive_interval(Some(5 * PING_TIMEOUT))
         .http2_keepalive_timeout(Some(5 * PING_TIMEOUT))
-        .layer(super::services::Codes(()))
+        // An overloaded node's clients cancel many calls, which HTTP/2 would take for an attack.
+        .http2_max_pending_accept_reset_streams(Some(4 * STREAMS_PER_CONNECTION as usize))
+        .layer(super::services::Codes((), measured))
         .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MOST_ENVELOPE_BYTES))
         .add_service(InterceptedService::new(Gate { service: kv, serves_guests: false }, is_meant.clone()))
@@ -106,8 +115,11 @@ pub(super) fn serve(
         .add_service(reflection().build_v1alpha().map_err(unreflected)?);
     let (connections, incoming) = mpsc::channel(16);
     tokio::spawn(accept(listener, places, move || latest.get().tls.clone(), connections));
-    tokio::spawn(router.serve_with_incoming(ReceiverStream::new(incoming)));
-    Ok(health)
+    let (accepting, stopped) = oneshot::channel();
+    tokio::spawn(
+        router.serve_with_incoming_shutdown(ReceiverStream::new(incoming), async { drop(stopped.await) }),
+    );
+    Ok(Serving { is_ready: health, accepting })
 }
 
 /// The pages have places of their own, so their clients cannot use up the node's file descriptors.
@@ -177,6 +189,8 @@ async fn accept(
                 Err(_) => {}
             }
         });
+        // A guest that was pushed out frees its descriptor only when its task runs.
+        tokio::task::yield_now().await;
     }
 }
 

@@ -1,14 +1,20 @@
-//! The first members of a cluster, as the algorithm's settings name them.
+//! The settings that a cluster must keep: its first members, and those that the algorithm declares as fixed.
 //!
-//! By default they are all nodes of the config. So a config with further nodes describes another cluster, whose quorums need not meet those
-//! of the first one. Each data folder keeps the first members, and peers compare them.
+//! By default the first members are all nodes of the config. So a config with further nodes describes another cluster, whose quorums need
+//! not meet those of the first one. Each data folder keeps the settings, and peers compare them.
+use std::collections::{BTreeMap, BTreeSet};
+
+use ring::digest::{SHA256, digest};
 use serde_json::Value as Json;
-use synod_protocol::NodeId;
+use synod_protocol::{NodeId, deployment::Settings};
+use tonic::{Status, metadata::MetadataMap};
 
-use super::NodeOptions;
-use crate::Config;
+use crate::{Config, error::printable, proto::Origin};
 
-/// The settings that give nodes their parts. `spares` and `workers` are not among them, because a cluster may get more of those.
+/// A greeting has the fixed settings in this metadata.
+pub(super) const FIXED: &str = "synod-fixed-bin";
+
+/// Released nodes store and compare these names and those of [`LAYOUT`], so they are fixed for any algorithm. `spares` and `workers` are not among them, because a cluster may get more of those.
 const SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
@@ -21,6 +27,11 @@ pub(super) struct FirstMembers {
     pub(super) text: String,
     pub(super) ids: Vec<NodeId>,
     way_to_grow: String,
+    declared: Settings,
+    /// All settings of this boot.
+    pub(super) settings: Json,
+    /// The fixed ones as text, with a digest in place of a long value.
+    pub(super) fixed: BTreeMap<String, String>,
 }
 
 /// Finds a setting by a name such as `chain.servers`.
@@ -29,11 +40,12 @@ pub(super) fn setting<'a>(node_config: &'a Json, name: &str) -> Option<&'a Json>
 }
 
 impl FirstMembers {
-    pub(super) fn of(NodeOptions { config, algorithm, node_config, .. }: &NodeOptions) -> FirstMembers {
-        FirstMembers::new(config, algorithm, node_config)
-    }
-
-    pub(super) fn new(config: &Config, algorithm: &str, node_config: &Json) -> FirstMembers {
+    pub(super) fn new(
+        config: &Config,
+        algorithm: &str,
+        node_config: &Json,
+        declared: Settings,
+    ) -> FirstMembers {
         let line = |name| Some(format!("{name} = {}", setting(node_config, name)?));
         let lines: Vec<_> = SETTINGS.into_iter().filter_map(line).collect();
         let members =
@@ -54,7 +66,71 @@ impl FirstMembers {
                 format!("A cluster of {algorithm} cannot change its nodes: use the config that it began with")
             }
         };
-        FirstMembers { text, ids, way_to_grow }
+        let short = |text: String| match text.len() {
+            ..=64 => text,
+            _ => digest(&SHA256, text.as_bytes()).as_ref()[..8]
+                .iter()
+                .fold("#".into(), |it, byte| format!("{it}{byte:02x}")),
+        };
+        let fixed = declared
+            .fixed()
+            .filter_map(|name| Some((name.into(), short(setting(node_config, name)?.to_string()))));
+        FirstMembers {
+            text,
+            ids,
+            way_to_grow,
+            declared,
+            settings: node_config.clone(),
+            fixed: fixed.collect(),
+        }
+    }
+
+    /// Compares the settings with those of a data folder's last boot. Another release may have other settings, which are no change.
+    /// Returns a warning for each change that the algorithm has not classified.
+    pub(super) fn check_stored(&self, folder: &str, stored: &Json) -> Result<Vec<String>, String> {
+        for name in self.declared.fixed() {
+            if let Some((old, new)) =
+                setting(stored, name).zip(setting(&self.settings, name)).filter(|(old, new)| old != new)
+            {
+                return Err(format!(
+                    "{folder} was written with `{name} = {old}`, and the config has `{name} = {new}`. The stored data depends on this \
+                     setting, so a change could hide acknowledged writes: set it back, or make a new cluster"
+                ));
+            }
+        }
+        let unclassified = changed("", stored, &self.settings)
+            .into_iter()
+            .filter(|it| self.declared.may_change(it).is_none());
+        let warning = |name| {
+            format!(
+                "the setting `{name}` has changed, and the algorithm does not say whether its stored data depends on it; classify it in `Simulated::deployment`"
+            )
+        };
+        Ok(unclassified.map(warning).collect())
+    }
+
+    /// Refuses a peer that has other first members or other fixed settings.
+    pub(super) fn check_peer(
+        &self,
+        (id, peer): (NodeId, NodeId),
+        origin: Option<&Origin>,
+        metadata: &MetadataMap,
+    ) -> Result<(), Status> {
+        if let Some(origin) = origin.filter(|origin| origin.first_members != self.text) {
+            let theirs = printable(&origin.first_members);
+            return Err(Status::aborted(
+                self.differ((&id.to_string(), &self.text), (&peer.to_string(), &theirs)),
+            ));
+        }
+        let theirs = metadata.get_bin(FIXED).and_then(|it| serde_json::from_slice(&it.to_bytes().ok()?).ok());
+        let theirs: BTreeMap<String, String> = theirs.unwrap_or_default();
+        match self.fixed.iter().find(|(name, ours)| theirs.get(*name).is_some_and(|it| it != *ours)) {
+            Some((name, ours)) => Err(Status::aborted(format!(
+                "the setting `{name}` must be the same on all nodes: {id} has {ours}, and {peer} has {}",
+                printable(&theirs[name])
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// The error for two that name other first members.
@@ -66,26 +142,50 @@ impl FirstMembers {
     }
 }
 
+/// Returns the names of the settings that both have, with different values. A duration or a range is one setting.
+fn changed(name: &str, old: &Json, new: &Json) -> BTreeSet<String> {
+    match old
+        .as_object()
+        .zip(new.as_object())
+        .filter(|(old, _)| !old.contains_key("nanos") && !old.contains_key("start"))
+    {
+        Some((old, new)) => old
+            .iter()
+            .filter_map(|(field, old)| Some(changed(&format!("{name}.{field}"), old, new.get(field)?)))
+            .flatten()
+            .collect(),
+        None => (old != new).then(|| name.trim_start_matches('.').to_owned()).into_iter().collect(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::{Config, FirstMembers};
 
+    fn config() -> Config {
+        Config { name: "a".into(), algorithm: None, certs: None, nodes: Vec::new(), settings: Vec::new() }
+    }
+
     #[test]
     fn the_layout_of_groups_counts_among_the_first_members() {
-        let config = Config {
-            name: "a".into(),
-            algorithm: None,
-            certs: None,
-            nodes: Vec::new(),
-            settings: Vec::new(),
-        };
-        let text = |settings| FirstMembers::new(&config, "any", &settings).text;
+        let text = |settings| FirstMembers::new(&config(), "any", &settings, Default::default()).text;
         assert_eq!(text(json!({ "members": [1, 2, 3] })), "members = [1,2,3]");
         assert_eq!(
             text(json!({ "group_sizes": [3, 1, 1], "shards": 12, "joined": null })),
             "nodes = 0, group_sizes = [3,1,1], shards = 12, joined = null"
+        );
+    }
+
+    #[test]
+    fn each_change_of_a_setting_that_is_not_classified_gets_a_warning() {
+        let settings = |n| json!({ "same": 1, "link": { "window": n }, "retry": { "secs": n, "nanos": 0 }, format!("only{n}"): 1 });
+        let members = FirstMembers::new(&config(), "any", &settings(2), Default::default());
+        let warnings = members.check_stored("n1", &settings(1)).expect("nothing is fixed");
+        assert_eq!(
+            Vec::from_iter(warnings.iter().filter_map(|it| it.split('`').nth(1))),
+            ["link.window", "retry"]
         );
     }
 }

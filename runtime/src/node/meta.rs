@@ -11,7 +11,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use synod_runtime_log::Identity;
 
 use crate::Error;
@@ -31,6 +31,8 @@ pub(super) struct Meta {
     folder: u64,
     /// `None`: the node has not yet compared its first members with those of its peers.
     pub(super) first_members: Option<String>,
+    /// The algorithm's settings at the last boot. A folder of an earlier release has none.
+    pub(super) settings: Option<serde_json::Value>,
     /// A random number for each of the latest boots. Two copies of a folder differ in these.
     pub(super) stamps: BTreeMap<u64, u64>,
     /// No session from this folder has this number, or a higher one.
@@ -55,14 +57,7 @@ pub(super) struct Restored {
 
 impl Meta {
     pub(super) fn read(data: &Path, identity: &Identity) -> Result<Meta, Error> {
-        let path = data.join(META);
-        let meta = match fs::read(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Meta::default()),
-            bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice::<Meta>(&bytes)?)),
-        };
-        let unread =
-            |error| Error::Machine(format!("{}: {error}; remove it to go on without it", path.display()));
-        let meta = Some(meta.map_err(unread)?).filter(|meta| meta.folder == identity.folder);
+        let meta = Some(read_json::<Meta>(data, META)?).filter(|meta| meta.folder == identity.folder);
         Ok(Meta { data: data.to_owned(), folder: identity.folder, ..meta.unwrap_or_default() })
     }
 
@@ -104,6 +99,17 @@ impl Meta {
 fn numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
     let first = sessions_below.max(clock_micros).saturating_add(1 + u64::from(jitter));
     first..first.saturating_add(NUMBERS)
+}
+
+/// Reads a file of the data folder that may be absent. Only wrong content earns the advice to remove it.
+pub(super) fn read_json<T: DeserializeOwned + Default>(data: &Path, name: &str) -> Result<T, Error> {
+    let path = data.join(name);
+    match fs::read(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
+        bytes => serde_json::from_slice(&bytes.map_err(Error::file(&path))?).map_err(|error| {
+            Error::Machine(format!("{}: {error}; remove it to go on without it", path.display()))
+        }),
+    }
 }
 
 /// Replaces a file of the data folder, so that a crash leaves the old one or the new one.

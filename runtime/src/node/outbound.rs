@@ -28,8 +28,11 @@ use tonic::{
 use tracing::{Instrument, debug_span};
 
 use super::{
+    Facts,
+    clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN, REPORTS},
+    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN, PAUSED, REPORTS},
+    members::FIXED,
     readiness::Reached,
     reload::Latest,
 };
@@ -55,12 +58,18 @@ const REPORT: Duration = Duration::from_millis(200);
 pub(super) struct Greeting {
     pub(super) hello: Hello,
     pub(super) origin: Origin,
+    /// The fixed settings, as JSON.
+    pub(super) fixed: Vec<u8>,
 }
 
 impl Greeting {
     fn request<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
-        for (name, bytes) in [(HELLO, self.hello.encode_to_vec()), (ORIGIN, self.origin.encode_to_vec())] {
+        for (name, bytes) in [
+            (HELLO, self.hello.encode_to_vec()),
+            (ORIGIN, self.origin.encode_to_vec()),
+            (FIXED, self.fixed.clone()),
+        ] {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
         request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
@@ -89,8 +98,19 @@ pub(super) async fn greet(
     greeting: &Greeting,
     patience: Duration,
 ) -> Result<Vec<super::start::Answer>, Error> {
+    probe(config, tls, greeting, &Vec::from_iter(config.nodes.iter().map(|peer| peer.id)), patience).await
+}
+
+/// Greets only these peers.
+pub(super) async fn probe(
+    config: &Config,
+    tls: Option<&Tls>,
+    greeting: &Greeting,
+    peers: &[NodeId],
+    patience: Duration,
+) -> Result<Vec<super::start::Answer>, Error> {
     let mut calls = JoinSet::new();
-    for peer in config.nodes.iter().filter_map(|peer| greeting.to(peer.id, config, tls)) {
+    for peer in peers.iter().filter_map(|peer| greeting.to(*peer, config, tls)) {
         let (mut greeting, endpoint) = peer?;
         greeting.origin.is_probe = true;
         calls.spawn(timeout(patience, async move {
@@ -120,17 +140,29 @@ pub(super) struct Link {
     wake: Notify,
     /// How many records of this node are durable, or 0 before its first sync.
     synced: AtomicU64,
-    /// How this node stands, and how the peer last said that it does. A peer of an earlier release does not say.
-    standings: Mutex<(Standing, Option<Standing>)>,
+    clock: Clock,
+    standings: Mutex<Standings>,
+}
+
+/// How this node stands, and how the peer last said that it does. A peer of the first release does not say.
+#[derive(Default)]
+struct Standings {
+    own: Standing,
+    is_paused: bool,
+    peer: Option<Standing>,
+    is_peer_paused: bool,
+    /// By how many seconds the peer's clock was ahead when it was last compared.
+    offset: Option<f64>,
 }
 
 impl Link {
-    fn standings(&self) -> MutexGuard<'_, (Standing, Option<Standing>)> {
+    fn standings(&self) -> MutexGuard<'_, Standings> {
         self.standings.lock().expect("one thread has the lock")
     }
 
-    pub(super) fn hear(&self, standing: Option<Standing>) {
-        self.standings().1 = standing;
+    pub(super) fn hear(&self, standing: Option<Standing>, is_paused: bool) {
+        let standings = &mut *self.standings();
+        (standings.peer, standings.is_peer_paused) = (standing, is_paused);
     }
 
     /// Ends the back-off: the peer has opened a stream of its own, so it is up.
@@ -151,8 +183,7 @@ impl Link {
 
 impl Peers {
     pub(super) fn start(
-        latest: &Latest,
-        greeting: &Greeting,
+        Facts { latest, greeting, clock, .. }: &Facts,
         control: &mpsc::UnboundedSender<Control>,
     ) -> Result<Peers, Error> {
         let (mut links, now) = (Vec::new(), latest.get());
@@ -164,7 +195,7 @@ impl Peers {
             };
             let (sender, queue) = mpsc::channel(QUEUE.0);
             let (queue, is_up, wake) = (Mutex::new(queue), true.into(), Notify::new());
-            let standings = Mutex::new((Standing::default(), Some(Standing::default())));
+            let standings = Mutex::new(Standings { peer: Some(Standing::default()), ..Standings::default() });
             let link = Arc::new(Link {
                 queue,
                 bytes: 0.into(),
@@ -172,6 +203,7 @@ impl Peers {
                 stream: 0.into(),
                 wake,
                 synced: 0.into(),
+                clock: *clock,
                 standings,
             });
             tokio::spawn(keep_open(link.clone(), latest.clone(), endpoint, greeting, control.clone()));
@@ -184,16 +216,26 @@ impl Peers {
         self.links.iter().flatten().for_each(|(_, link)| link.synced.store(records, Relaxed));
     }
 
-    pub(super) fn note_standing(&self, standing: Standing) {
-        self.links.iter().flatten().for_each(|(_, link)| link.standings().0 = standing);
+    pub(super) fn note_standing(&self, standing: Standing, is_paused: bool) {
+        for (_, link) in self.all() {
+            let standings = &mut *link.standings();
+            (standings.own, standings.is_paused) = (standing, is_paused);
+        }
     }
 
+    fn all(&self) -> impl Iterator<Item = (NodeId, &Arc<Link>)> {
+        self.links.iter().zip(1..).filter_map(|(link, id)| Some((NodeId(id), &link.as_ref()?.1)))
+    }
+
+    /// A paused peer does not count, because it takes no message.
     pub(super) fn reached(&self) -> Vec<Reached> {
-        let links = self.links.iter().zip(1..).filter_map(|(link, id)| Some((NodeId(id), &link.as_ref()?.1)));
-        links
-            .filter(|(_, link)| link.is_up.load(Relaxed))
-            .map(|(id, link)| (id, link.standings().1))
-            .collect()
+        let reached =
+            self.all().filter(|(_, link)| link.is_up.load(Relaxed) && !link.standings().is_peer_paused);
+        reached.map(|(id, link)| (id, link.standings().peer)).collect()
+    }
+
+    pub(super) fn offsets(&self) -> Vec<(NodeId, Option<f64>)> {
+        self.all().map(|(id, link)| (id, link.standings().offset)).collect()
     }
 
     pub(super) fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
@@ -341,15 +383,26 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
-/// Tells the peer how long the log is and how the node stands, until a call fails. A peer of the first release fails the first one.
+/// Tells the peer how long the log is and how the node stands, and compares the clocks, until a call fails. A peer of the first release
+/// fails the first one.
 async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
-    let (mut client, mut told) = (ProgressClient::new(channel), Synced::default());
+    let (mut client, mut told, mut compared) = (ProgressClient::new(channel), None, Instant::now());
     loop {
-        let news = Synced { records: link.synced.load(Relaxed), standing: Some(link.standings().0) };
-        if news != told && client.report(greeting.request(news)).await.is_err() {
-            return;
+        let Standings { own, is_paused, .. } = *link.standings();
+        let news = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
+        if told.replace((news, is_paused)) != Some((news, is_paused))
+            || compared.elapsed() > link.clock.interval()
+        {
+            let (mut request, before) = (greeting.request(news), link.clock.read());
+            if is_paused {
+                request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
+            }
+            let Ok(answer) = client.report(request).await else { return };
+            // A peer of an earlier release shows no clock. It counts as agreeing, or a rolling upgrade could not begin.
+            let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
+            link.standings().offset = Some(theirs.map_or(0.0, |theirs| link.clock.offset(before, theirs)));
+            compared = Instant::now();
         }
-        told = news;
         sleep(REPORT).await;
     }
 }

@@ -13,15 +13,42 @@ use std::{
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
-use crate::warn;
+use crate::{Error, warn};
 
-/// With its guests, peers and files, a node stays below the usual limit of 1,024 file descriptors.
+/// A node takes fewer clients if its limit on file descriptors is below about 1,000.
 pub(super) const MOST_CLIENTS: usize = 768;
 /// A further guest takes the place of the oldest one.
 const MOST_GUESTS: usize = 32;
 const GUEST_TIME: Duration = Duration::from_secs(5);
 /// A peer needs one place. The others are for its broken connections, which the node has not noticed yet.
 const PLACES_PER_PEER: usize = 8;
+
+/// The node keeps this many descriptors for its files and its exporter, for the guests of both ports, and for the scrapers of its pages.
+const RESERVED: usize = 48 + 2 * MOST_GUESTS + 16;
+/// A node does not start with room for fewer clients.
+const MIN_CLIENTS: usize = 16;
+
+/// Returns the limit on descriptors, and how many of them clients must leave to the node. The limit may change while the node runs.
+fn descriptors(peers: usize) -> (usize, usize) {
+    #[cfg(unix)]
+    let limit = nix::sys::resource::getrlimit(nix::sys::resource::Resource::RLIMIT_NOFILE)
+        .ok()
+        .and_then(|(soft, _)| soft.try_into().ok());
+    #[cfg(not(unix))]
+    let limit = None;
+    // Each peer has a stream in each direction, and may get a probe and forwarded calls.
+    (limit.unwrap_or(usize::MAX), RESERVED + 4 * peers)
+}
+
+pub(super) fn check_descriptors(peers: usize) -> Result<(), Error> {
+    match descriptors(peers) {
+        (limit, own) if limit < own + MIN_CLIENTS => Err(Error::Machine(format!(
+            "this process may open {limit} files, and the node needs {}; raise the limit with `ulimit -n 1024`",
+            own + MIN_CLIENTS
+        ))),
+        _ => Ok(()),
+    }
+}
 
 /// A connection, or all connections, get no further long answer while they have so many bytes unread.
 const MOST_UNREAD: (usize, usize) = (16 << 20, 128 << 20);
@@ -30,6 +57,8 @@ const STALLED: Duration = Duration::from_secs(2);
 
 pub(super) struct Places {
     most_clients: usize,
+    /// How many peers the node has.
+    peer_count: usize,
     clients: Arc<Semaphore>,
     peers: Arc<Semaphore>,
     /// The oldest connection comes first.
@@ -62,9 +91,10 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Places {
     pub(super) fn new(most_clients: usize, peers: usize) -> Arc<Places> {
+        let peer_count = peers;
         let [clients, peers] =
             [most_clients, peers * PLACES_PER_PEER].map(|count| Arc::new(Semaphore::new(count)));
-        Arc::new(Places { most_clients, clients, peers, all: Mutex::default(), unread: 0.into() })
+        Arc::new(Places { most_clients, peer_count, clients, peers, all: Mutex::default(), unread: 0.into() })
     }
 
     /// Admits a new connection, which must be closed when the receiver is ready.
@@ -100,6 +130,12 @@ impl Places {
         self.most_clients - self.clients.available_permits()
     }
 
+    /// How many clients the node takes now.
+    pub(super) fn allowed(&self) -> usize {
+        let (limit, own) = descriptors(self.peer_count);
+        limit.saturating_sub(own).max(MIN_CLIENTS).min(self.most_clients)
+    }
+
     pub(super) fn unread_bytes(&self) -> usize {
         self.unread.load(Relaxed)
     }
@@ -109,10 +145,14 @@ impl Place {
     /// Gives a guest a client's place if one is free. Says whether the connection has a place.
     pub(super) fn seat_client(&self) -> bool {
         let permit = &mut lock(&self.state).permit;
-        if permit.is_none() {
+        if permit.is_none() && self.places.clients() < self.places.allowed() {
             *permit = self.places.clients.clone().try_acquire_owned().ok();
         }
         permit.is_some()
+    }
+
+    pub(super) fn allowed(&self) -> usize {
+        self.places.allowed()
     }
 
     /// Moves the connection to one of the places for peers.

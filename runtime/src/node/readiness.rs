@@ -1,13 +1,6 @@
 //! Decides whether a node is ready for clients, and writes the log's lines about its snapshots and catch-ups.
 //!
-//! The runtime knows no algorithm, so it goes by the fields of the node's view:
-//!
-//! | the view has | the node is ready if |
-//! |---|---|
-//! | `leader` (Raft, Multi-Paxos) | it knows a leader, reaches it, and has committed what the leader had committed a moment ago |
-//! | `handed_over` (a chain) | it reaches the master and enough servers of the latest chain, and is in that chain if it is a server |
-//! | neither | it runs |
-//!
+//! The algorithm's [`Report`] lists what the node needs.
 //! A follower's own state does not say how far behind it is. So each node reports a [`Standing`] to its peers.
 use std::{
     collections::HashMap,
@@ -15,20 +8,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use serde_json::Value as Json;
-use synod_protocol::NodeId;
-use synod_runtime_driver::Status;
-
-use crate::{
-    proto::Standing,
-    store::{COMMIT_INDEX, TERM, number_in},
+use synod_protocol::{
+    NodeId,
+    deployment::{Need, Report},
 };
+
+use crate::proto::Standing;
 
 /// A follower has caught up while it is at most this far behind its leader. Under load it is never level.
 const LAG: Duration = Duration::from_secs(2);
-
-const LAST_INDEX: &[&str] = &["last_log_index", "last_voted"];
-const SNAPSHOT_INDEX: &[&str] = &["snapshot_index", "snapshot", "last"];
 
 const INSTALLED: &str = "has installed a peer's snapshot";
 /// The events of the algorithms that get a line in the log.
@@ -47,7 +35,8 @@ pub(super) type Reached = (NodeId, Option<Standing>);
 
 pub(super) struct Readiness {
     id: NodeId,
-    chain: Chain,
+    /// The voters and learners that the log has named last.
+    members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
     pub(super) why_not: Option<String>,
     /// The report for the peers.
@@ -68,27 +57,11 @@ pub(super) struct Readiness {
     lines: Vec<String>,
 }
 
-/// The settings of a chain. They are empty for other algorithms.
-struct Chain {
-    masters: Vec<NodeId>,
-    servers: Vec<NodeId>,
-    least: usize,
-}
-
-/// Reads one node, or a list of nodes.
-fn ids(json: &Json) -> Vec<NodeId> {
-    let list = json.as_array().map_or(std::slice::from_ref(json), Vec::as_slice);
-    list.iter().filter_map(|id| Some(NodeId(id.as_u64()? as u32))).collect()
-}
-
 impl Readiness {
-    pub(super) fn new(id: NodeId, node_config: &Json) -> Readiness {
-        let chain = node_config.get("chain").unwrap_or(node_config);
-        let masters = node_config.pointer("/masters/members").unwrap_or(&chain["master"]);
-        let least = chain["least"].as_u64().unwrap_or(1) as usize;
+    pub(super) fn new(id: NodeId) -> Readiness {
         Readiness {
             id,
-            chain: Chain { masters: ids(masters), servers: ids(&chain["servers"]), least },
+            members: None,
             why_not: Some("it is starting".into()),
             standing: Standing::default(),
             is_stopping: false,
@@ -103,19 +76,20 @@ impl Readiness {
         }
     }
 
-    /// Judges the node anew, and returns the lines for its log.
-    pub(super) fn judge(&mut self, status: &Status, peers: &[Reached], now: Instant) -> Vec<String> {
-        // A node of `chain-raft` is either a master, with Raft's view, or a server of the chain.
-        let view = status.view.pointer("/Master/0").or(status.view.get("Link")).unwrap_or(&status.view);
-        self.note_snapshots(status, view, now);
-        let verdict = if view.get("leader").is_some_and(|leader| leader.is_null() || leader.is_u64()) {
-            self.judge_replica(view, peers, now)
-        } else if view.get("handed_over").is_some() {
-            self.judge_chain(view, peers, now)
-        } else {
-            Ok(())
-        };
-        let why_not = if self.is_stopping { Some("it is shutting down".to_owned()) } else { verdict.err() };
+    /// Judges the node anew, and returns the lines for its log. `paused` is the reason if the node takes no part.
+    pub(super) fn judge(
+        &mut self,
+        report: &Report,
+        events: &[(&'static str, u64)],
+        peers: &[Reached],
+        paused: Option<&str>,
+        now: Instant,
+    ) -> Vec<String> {
+        self.note_snapshots(events, report, now);
+        self.note_members(report);
+        let verdict = report.needs.iter().try_for_each(|need| self.judge_need(need, report, peers, now));
+        let why_not = if self.is_stopping { Some("it is shutting down") } else { paused };
+        let why_not = why_not.map(str::to_owned).or(verdict.err());
         if why_not.is_some() != self.why_not.is_some() {
             let state = why_not.as_ref().map_or("ready".to_owned(), |why| format!("not ready: {why}"));
             self.lines.push(format!("{} is {state}", self.id));
@@ -125,15 +99,51 @@ impl Readiness {
         mem::take(&mut self.lines)
     }
 
-    fn judge_replica(&mut self, view: &Json, peers: &[Reached], now: Instant) -> Result<(), String> {
-        let [commit, last] = [COMMIT_INDEX, LAST_INDEX].map(|names| number_in(view, names).unwrap_or(0));
+    fn judge_need(
+        &mut self,
+        need: &Need,
+        report: &Report,
+        peers: &[Reached],
+        now: Instant,
+    ) -> Result<(), String> {
+        match need {
+            Need::Leader { last_index } => self.judge_replica(report, *last_index, peers, now),
+            Need::Peers { count, among, called } => {
+                let is_reached =
+                    |node: &&NodeId| **node == self.id || peers.iter().any(|(peer, _)| peer == *node);
+                match among.iter().filter(is_reached).count() {
+                    reached if reached < *count => {
+                        Err(format!("it reaches {reached} {called}, and needs {count}"))
+                    }
+                    _ => Ok(()),
+                }
+            }
+            Need::Chain { masters, servers, least, is_in_chain, last } => {
+                let (epoch, is_in_chain) = (report.term.unwrap_or(0), *is_in_chain);
+                self.standing =
+                    Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
+                self.judge_chain((masters, servers, *least), *last, peers, now)
+            }
+            Need::Unmet(why) => Err((*why).into()),
+            _ => Ok(()),
+        }
+    }
+
+    fn judge_replica(
+        &mut self,
+        report: &Report,
+        last: u64,
+        peers: &[Reached],
+        now: Instant,
+    ) -> Result<(), String> {
+        let commit = report.commit_index.unwrap_or(0);
         let level = *self.level.get_or_insert(commit);
         (self.standing.leads, self.standing.commit_index) = (false, commit);
-        let Some(&leader) = ids(&view["leader"]).first() else {
+        let Some(leader) = report.leader else {
             (self.is_caught_up, self.round, self.was_away) = (false, None, true);
             return Err("it knows no leader".into());
         };
-        let leadership = (leader, number_in(view, TERM));
+        let leadership = (leader, report.term);
         if self.leadership.replace(leadership).is_some_and(|before| before != leadership) {
             (self.is_caught_up, self.round, self.was_away) = (false, None, false);
         }
@@ -170,13 +180,16 @@ impl Readiness {
         Ok(())
     }
 
-    fn judge_chain(&mut self, view: &Json, peers: &[Reached], now: Instant) -> Result<(), String> {
-        let [epoch, last] = ["epoch", "last"].map(|name| view[name].as_u64().unwrap_or(0));
+    fn judge_chain(
+        &mut self,
+        (masters, servers, least): (&[NodeId], &[NodeId], usize),
+        last: u64,
+        peers: &[Reached],
+        now: Instant,
+    ) -> Result<(), String> {
         self.level.get_or_insert(last);
-        let is_in_chain = view["role"] != "outside" && view["role"] != "joining";
-        let leads = self.chain.masters.contains(&self.id);
-        self.standing = Standing { leads, epoch, is_in_chain, ..self.standing };
-        if !is_in_chain && self.chain.servers.contains(&self.id) {
+        let Standing { leads, epoch, is_in_chain, .. } = self.standing;
+        if !is_in_chain && servers.contains(&self.id) {
             // In epoch 0 the server waits for its welcome, which may be to the first chain.
             if epoch > 0 {
                 self.begin_catch_up(now);
@@ -187,22 +200,40 @@ impl Readiness {
         let count = |among: &[NodeId], holds: &dyn Fn(Standing) -> bool| {
             peers.iter().filter(|(peer, report)| among.contains(peer) && report.is_none_or(holds)).count()
         };
-        if !leads && count(&self.chain.masters, &|it| it.leads) == 0 {
+        if !leads && count(masters, &|it| it.leads) == 0 {
             return Err("it reaches no master that leads".into());
         }
         if peers.iter().any(|(_, report)| report.is_some_and(|it| it.epoch > epoch)) {
             return Err("it has not heard of the chain's latest epoch".into());
         }
-        let servers =
-            usize::from(is_in_chain) + count(&self.chain.servers, &|it| it.is_in_chain && it.epoch == epoch);
-        match self.chain.least {
+        let servers = usize::from(is_in_chain) + count(servers, &|it| it.is_in_chain && it.epoch == epoch);
+        match least {
             least if servers < least => Err(format!("the chain needs {least} servers, and has {servers}")),
             _ => Ok(()),
         }
     }
 
-    fn note_snapshots(&mut self, status: &Status, view: &Json, now: Instant) {
-        for &(event, count) in &status.events {
+    fn note_members(&mut self, Report { voters, learners, .. }: &Report) {
+        let members = (voters.clone(), learners.clone());
+        if let Some(before) = self.members.replace(members.clone()).filter(|before| *before != members) {
+            let text = |(voters, learners): (Vec<NodeId>, Vec<NodeId>)| {
+                let names = voters
+                    .iter()
+                    .map(NodeId::to_string)
+                    .chain(learners.iter().map(|it| format!("{it} (learner)")));
+                names.collect::<Vec<_>>().join(" ")
+            };
+            self.lines.push(format!(
+                "{} sees the members change from {} to {}",
+                self.id,
+                text(before),
+                text(members)
+            ));
+        }
+    }
+
+    fn note_snapshots(&mut self, events: &[(&'static str, u64)], report: &Report, now: Instant) {
+        for &(event, count) in events {
             let Some(&(_, words)) = NEWS.iter().find(|(name, _)| *name == event) else { continue };
             let new = count - self.events.insert(event, count).unwrap_or(0);
             if new == 0 {
@@ -211,7 +242,7 @@ impl Readiness {
             if words == INSTALLED {
                 self.begin_catch_up(now);
             }
-            let index = number_in(view, SNAPSHOT_INDEX).filter(|_| event != "snapshot_failed");
+            let index = report.snapshot_index.filter(|_| event != "snapshot_failed");
             let index = index.map(|index| format!(", up to index {index}")).unwrap_or_default();
             let times = if new > 1 { format!(" {new} times") } else { String::new() };
             self.lines.push(format!("{} {words}{times}{index}", self.id));
@@ -236,30 +267,27 @@ impl Readiness {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     /// Node 2, with a clock of its own.
     struct Judged(Readiness, Instant, Vec<(&'static str, u64)>);
 
     impl Judged {
-        fn new(node_config: &Json) -> Judged {
-            Judged(Readiness::new(NodeId(2), node_config), Instant::now(), Vec::new())
+        fn new() -> Judged {
+            Judged(Readiness::new(NodeId(2)), Instant::now(), Vec::new())
         }
 
         /// Judges the node a second later, and returns its verdict and its lines.
-        fn next(&mut self, view: Json, peers: &[(u32, Option<Standing>)]) -> (String, String) {
+        fn next(&mut self, report: Report, peers: &[(u32, Option<Standing>)]) -> (String, String) {
             self.1 += Duration::from_secs(1);
-            let status = Status { view, leads: false, elections_won: 0, steps: 0, events: self.2.clone() };
             let peers: Vec<_> = peers.iter().map(|(id, report)| (NodeId(*id), *report)).collect();
-            let lines = self.0.judge(&status, &peers, self.1).join("; ");
+            let lines = self.0.judge(&report, &self.2, &peers, None, self.1).join("; ");
             (self.0.why_not.clone().unwrap_or("ready".into()), lines)
         }
     }
 
-    fn raft(leader: Option<u32>, commit: u64, last: u64) -> Json {
-        json!({ "leader": leader, "current_term": 1, "commit_index": commit, "last_log_index": last })
+    fn raft(leader: Option<u32>, commit: u64, last: u64) -> Report {
+        Report::new().term(1).follows(leader.map(NodeId), commit, last)
     }
 
     fn leader_at(commit_index: u64) -> [(u32, Option<Standing>); 1] {
@@ -268,7 +296,7 @@ mod tests {
 
     #[test]
     fn a_follower_is_ready_while_it_keeps_up_with_its_leader() {
-        let mut node = Judged::new(&Json::Null);
+        let mut node = Judged::new();
         assert_eq!(node.next(raft(None, 5, 5), &leader_at(900)).0, "it knows no leader");
         assert_eq!(node.next(raft(Some(1), 5, 5), &[]).0, "it does not reach its leader n1");
         let (verdict, lines) = node.next(raft(Some(1), 50, 50), &leader_at(900));
@@ -289,7 +317,7 @@ mod tests {
 
     #[test]
     fn a_new_leader_is_ready_when_its_log_is_committed() {
-        let mut node = Judged::new(&Json::Null);
+        let mut node = Judged::new();
         assert_ne!(node.next(raft(Some(2), 0, 8), &[]).0, "ready");
         assert!(!node.0.standing.leads, "its followers must not take 0 for the commit index");
         assert_eq!(node.next(raft(Some(2), 8, 9), &[]), ("ready".into(), "n2 is ready".into()));
@@ -298,22 +326,33 @@ mod tests {
 
     #[test]
     fn a_leader_of_an_earlier_release_sends_no_reports_and_needs_none() {
-        assert_eq!(Judged::new(&Json::Null).next(raft(Some(1), 7, 7), &[(1, None)]).0, "ready");
+        assert_eq!(Judged::new().next(raft(Some(1), 7, 7), &[(1, None)]).0, "ready");
     }
 
     #[test]
     fn a_node_without_leaders_is_ready_until_it_stops() {
-        let mut node = Judged::new(&Json::Null);
-        assert_eq!(node.next(json!({ "keys": 0 }), &[]).0, "ready");
+        let mut node = Judged::new();
+        assert_eq!(node.next(Report::new(), &[]).0, "ready");
         node.0.is_stopping = true;
-        assert_eq!(node.next(json!([1, 2]), &[]).1, "n2 is not ready: it is shutting down");
+        assert_eq!(node.next(Report::new(), &[]).1, "n2 is not ready: it is shutting down");
     }
 
     #[test]
     fn a_server_is_ready_in_the_latest_chain_if_that_is_long_enough() {
-        let mut node = Judged::new(&json!({ "master": 4, "servers": [1, 2, 3], "least": 2 }));
-        let view =
-            |role, epoch, last| json!({ "role": role, "epoch": epoch, "last": last, "handed_over": false });
+        let mut node = Judged::new();
+        let view = |role, epoch, last| {
+            let (masters, servers, mut report) =
+                (vec![NodeId(4)], [1, 2, 3].map(NodeId).into(), Report::new().term(epoch));
+            report.needs.push(Need::Chain {
+                masters,
+                servers,
+                least: 2,
+                is_in_chain: role != "joining",
+                last,
+            });
+            report.snapshot_index = Some(last);
+            report
+        };
         let master = |epoch| (4, Some(Standing { leads: true, epoch, ..Standing::default() }));
         let server = |epoch| (1, Some(Standing { is_in_chain: true, epoch, ..Standing::default() }));
         assert_eq!(node.next(view("middle", 1, 3), &[server(1)]).0, "it reaches no master that leads");

@@ -102,9 +102,9 @@ fn usable<T>(read: Result<Option<T>, String>, failed: &mut bool, what: &str) -> 
 }
 
 fn new_config(id: NodeId, first: &ConfigFile, old: &Config) -> Result<Option<Config>, String> {
-    let ConfigFile { path, config: new, .. } =
+    let ConfigFile { path, config: new, store_limit, .. } =
         ConfigFile::read(&first.path).map_err(|error| error.to_string())?;
-    if new == *old {
+    if new == *old && store_limit == first.store_limit {
         return Ok(None);
     }
     let own = |config: &Config| {
@@ -115,6 +115,7 @@ fn new_config(id: NodeId, first: &ConfigFile, old: &Config) -> Result<Option<Con
         ("`algorithm`", new.algorithm != old.algorithm),
         ("`certs`", new.certs != old.certs),
         ("the number of nodes", new.nodes.len() != old.nodes.len()),
+        ("`store_limit`", store_limit != first.store_limit),
         ("a setting", new.settings != old.settings),
         ("this node's `data`", own(&new).map(|it| it.0) != own(old).map(|it| it.0)),
     ];

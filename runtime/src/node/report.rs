@@ -2,24 +2,47 @@
 use std::{sync::atomic::Ordering::Relaxed, time::UNIX_EPOCH};
 
 use serde_json::Value as Json;
-use synod_protocol::NodeId;
+use synod_protocol::{NodeId, deployment::Report};
+use tonic::Code;
 
 use super::event_loop::EventLoop;
 use crate::{
     metrics::{Metric, Value},
     proto::StatusResponse,
-    store::{COMMIT_INDEX, TERM, number_in},
 };
 
+/// Reads the report of an algorithm that declares none from the usual names in its view.
+fn from_view(view: &Json, node_config: &Json) -> Report {
+    // Of a ballot, the first number counts.
+    let number = |names: &[&str]| {
+        let value = names.iter().find_map(|name| view.get(name))?;
+        value.as_u64().or_else(|| value.get("round").or(value.get(0))?.as_u64())
+    };
+    let id = |json: &Json| Some(NodeId(json.as_u64()? as u32));
+    let ids = |list: &Json| list.as_array().map(|list| list.iter().filter_map(id).collect());
+    let mut report = Report::new();
+    if let Some(leader) = view.get("leader").filter(|leader| leader.is_null() || leader.is_u64()) {
+        report = report.follows(id(leader), 0, number(&["last_log_index", "last_voted"]).unwrap_or(0));
+    }
+    report.term = number(&["current_term", "term", "ballot", "promised", "epoch"]);
+    report.commit_index = number(&["commit_index", "chosen", "committed"]);
+    report.voters =
+        ids(&view["members"]["voters"]).or_else(|| ids(&node_config["members"])).unwrap_or_default();
+    report.learners = ids(&view["members"]["learners"]).unwrap_or_default();
+    report
+}
+
 impl EventLoop {
+    pub(super) fn report(&self) -> Report {
+        self.machine
+            .report()
+            .unwrap_or_else(|| from_view(&self.machine.status().view, &self.facts.node_config))
+    }
+
     pub(super) fn status(&self) -> StatusResponse {
-        let (facts, status) = (&self.facts, self.machine.status());
-        let view = &status.view;
-        let ids = |list: &Json| {
-            list.as_array().map(|list| list.iter().filter_map(|id| Some(id.as_u64()? as u32)).collect())
-        };
-        let voters = ids(&view["members"]["voters"]).or_else(|| ids(&facts.node_config["members"]));
-        let leader = view["leader"].as_u64().and_then(|id| facts.config.member(NodeId(id as u32)));
+        let (facts, status, report) = (&self.facts, self.machine.status(), self.report());
+        let ids = |list: &[NodeId]| list.iter().map(|id| id.0).collect();
+        let leader = report.leader.and_then(|id| facts.config.member(id));
         StatusResponse {
             cluster: facts.config.name.clone(),
             algorithm: facts.algorithm.clone(),
@@ -27,11 +50,11 @@ impl EventLoop {
             leads: status.leads,
             leader_id: leader.map(|leader| leader.id.0),
             leader_address: leader.map(|leader| facts.latest.address(leader.id)).unwrap_or_default(),
-            term: number_in(view, TERM),
-            commit_index: number_in(view, COMMIT_INDEX),
-            voters: voters.unwrap_or_default(),
-            learners: ids(&view["members"]["learners"]).unwrap_or_default(),
-            view: view.to_string(),
+            term: report.term,
+            commit_index: report.commit_index,
+            voters: ids(&report.voters),
+            learners: ids(&report.learners),
+            view: status.view.to_string(),
             records: self.disk.records,
             boots: facts.boots,
             calls_answered: self.outputs.calls.answered,
@@ -92,13 +115,34 @@ impl EventLoop {
                 ..gauge("synod_sync_seconds", "Time to write and sync.", 0)
             },
         ];
-        let term = number_in(&status.view, TERM);
-        all.extend(term.map(|term| gauge("synod_term", "The node's term, ballot or epoch.", term)));
-        let commit_index = number_in(&status.view, COMMIT_INDEX);
-        all.extend(
-            commit_index
-                .map(|index| gauge("synod_commit_index", "How much the node knows to be committed.", index)),
-        );
+        let (report, measured) =
+            (self.report(), self.facts.calls.lock().expect("one thread has the lock").clone());
+        for (name, help, value) in [
+            ("synod_term", "The node's term, ballot or epoch.", report.term),
+            ("synod_commit_index", "How much the node knows to be committed.", report.commit_index),
+            ("synod_store_bytes", "The size of the store, as its limit counts it.", report.store_bytes),
+            ("synod_store_limit_bytes", "The config's store_limit.", self.facts.store_limit),
+        ] {
+            all.extend(value.map(|value| gauge(name, help, value)));
+        }
+        let dropped = crate::logs::DROPPED.load(Relaxed);
+        all.push(counter("synod_log_lines_dropped_total", "Lines that stderr did not take.", dropped));
+        let times = gauge("synod_call_seconds", "Time from a call's arrival to its status.", 0);
+        all.push(Metric { value: Value::Histogram(measured.times), ..times });
+        for (count, code) in measured.codes.into_iter().zip(0..).skip(1) {
+            let errors =
+                counter("synod_call_errors_total", "Calls that failed, by gRPC's status code.", count);
+            all.push(labelled("code", &format!("{:?}", Code::from_i32(code)), errors));
+        }
+        for (peer, offset) in peers.offsets() {
+            let metric =
+                gauge("synod_clock_offset_seconds", "By how much a peer's clock is certainly ahead.", 0);
+            all.extend(
+                offset.map(|it| {
+                    labelled("peer", &peer.to_string(), Metric { value: Value::Gauge(it), ..metric })
+                }),
+            );
+        }
         let own = [
             ("from peers", self.queued.0),
             ("from clients", self.queued.1),

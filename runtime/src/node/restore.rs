@@ -52,7 +52,7 @@ pub fn restore(
         members.push(member);
     }
     let salvaged = salvage()?;
-    let first_members = FirstMembers::new(config, &old.algorithm, node_config).text;
+    let first_members = FirstMembers::new(config, &old.algorithm, node_config, Default::default()).text;
     let mut marked = Vec::new();
     for Member { id, data, .. } in members {
         let (cluster, algorithm) = (config.name.clone(), old.algorithm.clone());

@@ -5,7 +5,6 @@ use std::sync::{
 };
 
 use prost::Message;
-use serde_json::Value as Json;
 use synod_protocol::{Answer, NodeId};
 use synod_runtime_driver::{Context, Method};
 use tokio::sync::{
@@ -16,7 +15,7 @@ use tonic::{Request, Response, Status};
 
 use super::{
     Facts, ask,
-    calls::{Ask, facts_of, overloaded},
+    calls::{Ask, facts_of, overloaded, pushed_back},
     event_loop::Control,
     known::Known,
 };
@@ -28,8 +27,9 @@ use crate::{
 
 mod codes;
 mod forward;
-pub(super) use codes::Codes;
+mod members;
 use codes::Deadline;
+pub(super) use codes::{Codes, Measured};
 use forward::Forwarder;
 
 type Answered<T> = Result<Response<T>, Status>;
@@ -179,9 +179,9 @@ impl Services {
             return Ok(());
         }
         // A node that Raft has removed stays in the config, and may never start again.
-        let status = ask(&self.control, Control::Status).await.ok_or_else(gone)?;
-        if serde_json::from_str::<Json>(&status.view).is_ok_and(|view| view["members"]["voters"].is_array()) {
-            old.retain(|id| status.voters.contains(id) || status.learners.contains(id));
+        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(gone)?;
+        if self.facts.algorithm == "raft" && report.voters.iter().ne(&self.facts.members.ids) {
+            old.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
         }
         let Some(old) = old.first() else { return Ok(()) };
         let why = format!(
@@ -229,7 +229,8 @@ impl Services {
             (Reason::NotLeader, format!("{id} does not lead; ask {} at {}", leader.id, leader.address))
         };
         let facts = [("leader_id", leader.id.0.to_string()), ("leader_address", leader.address.clone())];
-        Err(reason.status(why, facts.into_iter().chain(facts_of(session))))
+        let status = reason.status(why, facts.into_iter().chain(facts_of(session)));
+        Err(if reason == Reason::LeaderOverloaded { pushed_back(status, None) } else { status })
     }
 }
 
@@ -305,7 +306,17 @@ impl Admin for Services {
         ask(&self.control, Control::Status).await.map(Response::new).ok_or_else(gone)
     }
 
+    async fn describe(&self, _: Request<proto::StatusRequest>) -> Answered<proto::Description> {
+        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(gone)?;
+        let details = report
+            .details
+            .into_iter()
+            .map(|(name, value)| proto::description::Detail { name: name.into(), value });
+        Ok(Response::new(proto::Description { role: report.role, details: details.collect() }))
+    }
+
     async fn members(&self, request: Request<proto::MembersRequest>) -> Answered<Done> {
+        self.check_members(&request).await?;
         let change: fn(&proto::MembersRequest) -> store::Request<'_> =
             |it| store::Request::ChangeMembers { voters: &it.voters, learners: &it.learners };
         self.typed("/synod.v1.Admin/Members", request, change, done).await

@@ -64,9 +64,10 @@ impl Started {
         Ok(())
     }
 
-    /// Binds a new folder to its first members. The node takes part from here on.
+    /// Binds the folder to its first members and settings. The node takes part from here on.
     pub(super) fn begin(&mut self, members: &FirstMembers) -> Result<(), Error> {
         self.meta.first_members = Some(members.text.clone());
+        self.meta.settings = Some(members.settings.clone());
         self.meta.write()
     }
 }
@@ -77,6 +78,11 @@ impl Start<'_> {
         let own = self.stored(self.data, id.0).transpose()?;
         self.check_first_members(own.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, meta)) = own else { return self.join(replaced_disk, replay) };
+        if let Some(stored) = &meta.settings {
+            let warnings =
+                self.members.check_stored(&format!("the data folder {}", self.data.display()), stored);
+            warnings.map_err(Error::Setup)?.iter().for_each(|warning| warn(warning));
+        }
         if meta.restored.as_ref().is_some_and(|restored| !restored.is_finished) {
             return Err(Error::Setup(format!(
                 "the restore of {} did not finish. Empty that folder, and run `synod admin restore` again",
@@ -162,8 +168,12 @@ impl Start<'_> {
             // `wait_for_all` greets the peers.
             return Ok(started);
         }
-        started.heed(&(self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })?)?;
-        if is_new {
+        let answers = (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })?;
+        started.heed(&answers)?;
+        // A folder of an earlier release must not be bound to settings that a peer disputes.
+        let is_disputed =
+            answers.iter().any(|(_, it)| it.as_ref().is_err_and(|it| it.code() == Code::Aborted));
+        if is_new || !is_disputed && started.meta.settings.as_ref() != Some(&self.members.settings) {
             started.begin(self.members)?;
         }
         Ok(started)
@@ -200,6 +210,7 @@ impl Start<'_> {
                 is_probe: false,
                 began_with,
             },
+            fixed: serde_json::to_vec(&self.members.fixed).unwrap_or_default(),
         };
         Ok(Started { opened, meta, greeting, numbers })
     }

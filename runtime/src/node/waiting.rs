@@ -32,7 +32,7 @@ use super::{
 };
 use crate::{
     Error,
-    error::{printable, reason},
+    error::reason,
     proto::{Hello, Origin},
     tls::{PING_TIMEOUT, Tls},
 };
@@ -121,9 +121,8 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
         Status::unavailable(format!("{id} of {cluster} waits for the first members of its cluster"));
     let is_meant = |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
     if let Some((hello, origin)) = hello.filter(is_meant).zip(origin) {
-        if origin.first_members != members.text {
-            let (peer, theirs) = (NodeId(hello.from).to_string(), printable(&origin.first_members));
-            return Status::aborted(members.differ((&id.to_string(), &members.text), (&peer, &theirs)));
+        if let Err(refusal) = members.check_peer((id, NodeId(hello.from)), Some(&origin), metadata) {
+            return refusal;
         }
         status.metadata_mut().insert(WAITS, MetadataValue::from_static("true"));
     }

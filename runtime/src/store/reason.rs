@@ -22,9 +22,12 @@ pub(crate) enum Reason {
     Overloaded,
     /// The leader has refused a forwarded call. The node that forwarded it may have led when it took the call.
     LeaderOverloaded,
+    NoLiveMajority,
+    /// The node has refused this try for `store_limit`. Unlike `StoreFull`, that says nothing about earlier tries.
+    StoreLimit,
 }
 
-const ALL: [(Reason, &str, Code); 12] = [
+const ALL: [(Reason, &str, Code); 14] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -37,6 +40,8 @@ const ALL: [(Reason, &str, Code); 12] = [
     (Reason::NotUpgraded, "NOT_UPGRADED", Code::FailedPrecondition),
     (Reason::Overloaded, "OVERLOADED", Code::ResourceExhausted),
     (Reason::LeaderOverloaded, "LEADER_OVERLOADED", Code::ResourceExhausted),
+    (Reason::NoLiveMajority, "NO_LIVE_MAJORITY", Code::FailedPrecondition),
+    (Reason::StoreLimit, "STORE_LIMIT", Code::ResourceExhausted),
 ];
 
 impl Reason {

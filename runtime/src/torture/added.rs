@@ -34,15 +34,17 @@ pub(super) async fn add_nodes(
     old: &Config,
     launch: &Launch,
     are_reached: bool,
+    ports: Option<std::ops::Range<u16>>,
 ) -> Result<Option<(usize, Vec<String>)>, Error> {
     let (folder, count) = (launch.logs.join("added"), old.nodes.len() + 1);
-    let Some(port) = free_ports(count as u16).filter(|_| old.nodes.len() + count <= MOST_NODES as usize)
-    else {
+    let port =
+        ports.map_or_else(|| free_ports(count as u16 + 1), |it| (it.len() > count).then_some(it.start));
+    let Some(port) = port.filter(|_| old.nodes.len() + count <= MOST_NODES as usize) else {
         return Ok(None);
     };
     let failed = Error::file(&folder);
     // A connection to this port is never answered, like one to a machine that is off.
-    let silent = TcpListener::bind("127.0.0.1:0").map_err(&failed)?;
+    let silent = TcpListener::bind(("127.0.0.1", port + count as u16)).map_err(&failed)?;
     let nowhere = silent.local_addr().map_err(&failed)?.to_string();
     let mut config = Config { certs: old.certs.as_ref().map(|_| "certs".into()), ..old.clone() };
     // Without settings, all nodes of the config are its first members, which is the mistake.

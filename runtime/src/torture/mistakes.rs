@@ -26,7 +26,7 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 pub(super) const POLL: Duration = Duration::from_millis(50);
 /// The exit codes of a node that is refused, and of one whose disk fails.
 pub(super) const REFUSED: i32 = 2;
-const FAILED: i32 = 10;
+pub(super) const FAILED: i32 = 10;
 
 pub(super) struct Operator<'a> {
     pub(super) config: &'a Config,
@@ -44,10 +44,8 @@ impl Operator<'_> {
         let data = &*config.nodes[id.0 as usize - 1].data;
         let (right, copy, failed) =
             (data.with_extension("right"), data.with_extension("copy"), Error::file(data));
-        match fault {
-            Fault::AddedNodes => return self.add_nodes().await,
-            Fault::OtherCluster => return self.call_as_a_stranger().await,
-            _ => {}
+        if fault == Fault::OtherCluster {
+            return self.call_as_a_stranger().await;
         }
         if config.nodes.len() == 1 || !self.is_met().await {
             return Ok(None);
@@ -81,13 +79,12 @@ impl Operator<'_> {
     /// The node may refuse the option. If it starts, it must have kept its folder.
     async fn replace_sound_disk(&mut self) -> Result<Option<String>, Error> {
         let (id, disk, began) = (self.id, next_disk(self.config, self.id), Instant::now());
-        if self.records().await.unwrap_or(0) == 0 {
+        if self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
         }
         self.kill();
         self.local.restart_with(id, Some(disk))?;
-        while self.local.end_of(id).is_none() && self.records().await.is_none() && began.elapsed() < PATIENCE
-        {
+        while self.local.end_of(id).is_none() && self.status().await.is_none() && began.elapsed() < PATIENCE {
             sleep(POLL).await;
         }
         if next_disk(self.config, id) != disk {
@@ -107,7 +104,7 @@ impl Operator<'_> {
         fs::rename(data, right).map_err(&failed)?;
         self.local.restart_with(id, Some(disk))?;
         let began = Instant::now();
-        while self.records().await.is_none() && began.elapsed() < PATIENCE {
+        while self.status().await.is_none() && began.elapsed() < PATIENCE {
             match self.local.end_of(id) {
                 Some(status) if status.code() == Some(REFUSED) => {
                     let _ = fs::remove_dir_all(data);
@@ -150,9 +147,12 @@ impl Operator<'_> {
         false
     }
 
-    async fn add_nodes(&mut self) -> Result<Option<String>, Error> {
+    pub(super) async fn add_nodes(
+        &mut self,
+        ports: Option<std::ops::Range<u16>>,
+    ) -> Result<Option<String>, Error> {
         let are_reached = self.report.faults.get(&Fault::AddedNodes).is_some_and(|count| count % 2 == 1);
-        let added = add_nodes(self.config, self.launch, are_reached).await?;
+        let added = add_nodes(self.config, self.launch, are_reached, ports).await?;
         Ok(added.map(|(count, complaints)| {
             self.report.missing.extend(complaints);
             let reach = if are_reached { "reach" } else { "do not reach" };
@@ -186,13 +186,12 @@ impl Operator<'_> {
     }
 
     /// `None`: the node does not answer.
-    async fn records(&self) -> Option<u64> {
-        let status = self.connections.statuses().await.swap_remove(self.id.0 as usize - 1);
-        status.ok().map(|status| status.records)
+    pub(super) async fn status(&self) -> Option<StatusResponse> {
+        self.connections.statuses().await.swap_remove(self.id.0 as usize - 1).ok()
     }
 
     /// Waits until all peers have noted the node's present boot. One that has not would take the wrong folder, and refuse the right one.
-    async fn is_met(&self) -> bool {
+    pub(super) async fn is_met(&self) -> bool {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {
             let are_up = self.connections.statuses().await.iter().all(Result::is_ok);
@@ -204,12 +203,12 @@ impl Operator<'_> {
         false
     }
 
-    fn kill(&mut self) {
+    pub(super) fn kill(&mut self) {
         self.report.kills += 1;
         self.local.kill(&[self.id]);
     }
 
-    async fn must_end(&mut self, code: i32, how: &str) {
+    pub(super) async fn must_end(&mut self, code: i32, how: &str) {
         let (id, began) = (self.id, Instant::now());
         let complaint = loop {
             match self.local.end_of(id) {

@@ -1,6 +1,7 @@
 //! Chooses the faults, strikes, and repairs.
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::Range,
     sync::atomic::Ordering::Relaxed,
     time::Duration,
 };
@@ -37,6 +38,16 @@ pub enum Fault {
     AddedNodes,
     /// A client whose config names another cluster makes a call, and must be refused.
     OtherCluster,
+    /// A node's fsync hangs. The node must become unready, and must still end on SIGTERM.
+    HungDisk,
+    /// A node's disk is full. The node must exit and say so, and must not call that damage.
+    FullDisk,
+    /// A node is started with a stderr that takes nothing, and must go on.
+    FullStderr,
+    /// A node may open few files, and gets more connections than that. It must go on.
+    FewFiles,
+    /// A node is started with a clock that is a day ahead. An algorithm with a bound on clocks must keep it from serving.
+    WrongClock,
 }
 
 impl Fault {
@@ -57,6 +68,10 @@ impl Fault {
         Fault::OtherCluster,
     ];
 
+    /// The faults of one node's machine. Each strikes alone.
+    pub const MACHINE: &[Fault] =
+        &[Fault::HungDisk, Fault::FullDisk, Fault::FullStderr, Fault::FewFiles, Fault::WrongClock];
+
     /// The simulator has the same names for [`Fault::ALL`].
     pub fn name(self) -> &'static str {
         [
@@ -72,6 +87,11 @@ impl Fault {
             "lost-disk",
             "added-nodes",
             "other-cluster",
+            "hung-disk",
+            "full-disk",
+            "full-stderr",
+            "few-files",
+            "wrong-clock",
         ][self as usize]
     }
 }
@@ -84,6 +104,7 @@ pub(super) struct Nemesis<'a> {
     local: Local,
     links: Links,
     connections: &'a Connections,
+    spare_ports: Option<Range<u16>>,
     rng: Xoshiro256PlusPlus,
     /// The faults that have not struck in this round. Each strikes once before any does again.
     deck: Vec<Fault>,
@@ -102,9 +123,20 @@ impl<'a> Nemesis<'a> {
         local: Local,
         links: Links,
         connections: &'a Connections,
+        spare_ports: Option<Range<u16>>,
     ) -> Self {
         let rng = Xoshiro256PlusPlus::seed_from_u64(plan.seed);
-        Nemesis { plan, launch, local, links, connections, rng, deck: Vec::new(), torn: BTreeSet::new() }
+        Nemesis {
+            plan,
+            launch,
+            local,
+            links,
+            connections,
+            spare_ports,
+            rng,
+            deck: Vec::new(),
+            torn: BTreeSet::new(),
+        }
     }
 
     /// Strikes with one or two faults at a time, and leaves the cluster healed and all nodes started.
@@ -126,7 +158,7 @@ impl<'a> Nemesis<'a> {
             let (mut resets, mut has_struck) = (Vec::new(), false);
             for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
                 let Some(fault) = self.draw() else { break };
-                if Fault::ALL_MISTAKES.contains(&fault) {
+                if !Fault::ALL.contains(&fault) {
                     match has_struck {
                         true => self.deck.push(fault),
                         false => self.err(fault, leader, report, tell).await?,
@@ -172,7 +204,12 @@ impl<'a> Nemesis<'a> {
         let id = leader.filter(|_| self.rng.random_ratio(2, 3)).unwrap_or(any);
         let mut operator =
             Operator { config, launch: &self.launch, local: &mut self.local, connections, report, id };
-        if let Some(what) = operator.err(fault).await? {
+        let what = match fault {
+            Fault::AddedNodes => operator.add_nodes(self.spare_ports.clone()).await?,
+            _ if Fault::MACHINE.contains(&fault) => operator.break_machine(fault).await?,
+            _ => operator.err(fault).await?,
+        };
+        if let Some(what) = what {
             *report.faults.entry(fault).or_default() += 1;
             tell(&what);
         }

@@ -38,16 +38,26 @@ impl Proxies {
     /// # Errors
     /// There are no ports.
     pub fn bind(config: &mut Config) -> Result<Proxies, Error> {
+        Proxies::bind_to(config, &mut std::iter::repeat(0))
+    }
+
+    /// Binds as [`Proxies::bind`] does, to the next of these ports for each link.
+    ///
+    /// # Errors
+    /// The ports run out, or one is in use.
+    pub fn bind_to(config: &mut Config, ports: &mut dyn Iterator<Item = u16>) -> Result<Proxies, Error> {
         let targets: Vec<_> = config.nodes.iter().map(|node| (node.id, node.address.clone())).collect();
         let mut proxies = Vec::new();
         for node in &mut config.nodes {
             for (to, target) in targets.iter().filter(|(to, _)| *to != node.id) {
-                let bound = std::net::TcpListener::bind("127.0.0.1:0").and_then(|listener| {
+                let port = ports.next().ok_or_else(|| Error::Setup("the proxies need more ports".into()))?;
+                let bound = std::net::TcpListener::bind(("127.0.0.1", port)).and_then(|listener| {
                     listener.set_nonblocking(true)?;
                     Ok((listener.local_addr()?, listener))
                 });
-                let (address, listener) =
-                    bound.map_err(|error| Error::Machine(format!("a proxy has no port: {error}")))?;
+                let (address, listener) = bound.map_err(|error| {
+                    Error::Machine(format!("a proxy cannot listen on port {port}: {error}"))
+                })?;
                 node.routes.insert(*to, address.to_string());
                 proxies.push(((node.id, *to), listener, target.clone()));
             }

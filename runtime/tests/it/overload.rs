@@ -52,6 +52,8 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
         let first = open.join_next().await.expect("calls are open").expect("it does not panic");
         assert_eq!(first.map(drop).map_err(told), Err(refused.clone()), "one of 1,025 calls has no place");
         let added = CallsClient::new(channel(&config, None)).call(request("100", None, &[])).await;
+        let pushback = |it: &Status| it.metadata().get("grpc-retry-pushback-ms")?.to_str().ok()?.parse().ok();
+        assert!(added.as_ref().err().and_then(pushback).is_some_and(|ms: u64| (10..=1_000).contains(&ms)));
         assert_eq!(added.map(drop).map_err(told), Err(refused));
     });
     goes_on(&mut client);
@@ -161,4 +163,13 @@ fn a_long_election_fails_no_call() {
     let leaderless = |tries| (tries <= 20).then(|| refusal(Code::Unavailable, "NOT_LEADER", &[]));
     let (result, tries) = call("election", 60, leaderless);
     assert_eq!((result, tries.len()), (Ok(Outcome::Json("1".into())), 21));
+}
+
+#[test]
+fn a_try_that_runs_out_of_time_gets_longer() {
+    let slow = |_| {
+        thread::sleep(Duration::from_millis(1_100));
+        None
+    };
+    assert_eq!(call_at(Some(NodeId(1)), "slow", 60, slow).0, Ok(Outcome::Json("1".into())));
 }

@@ -16,7 +16,10 @@
 use std::{marker::PhantomData, time::Duration};
 
 use synod_atomic_commit::{CommitEvent, Config, Response, Transaction, Watch};
-use synod_protocol::{Algorithm, ClientId, NodeId, Note};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -199,5 +202,12 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
 
     fn usual() -> Usual {
         P::usual()
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("members keys")
+            .free("patience doubt resend")
+            .report(|_, config| Report::new().voters(&config.members))
     }
 }

@@ -11,7 +11,11 @@
 use std::time::Duration;
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Dot, Guarantee, View, Watch};
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place,
+};
 use synod_simulator::{CONVERGENCE, Disagreement, Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -167,5 +171,12 @@ impl Simulated for Broadcast {
     /// Few messages, so that one can follow them.
     fn usual() -> Usual {
         Usual { clients: 5, operations: 400, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("members guarantee")
+            .free("exchange_interval most_waiting")
+            .report(|_, config| Report::new().voters(&config.members))
     }
 }

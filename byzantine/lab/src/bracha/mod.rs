@@ -2,7 +2,10 @@
 use std::time::Duration;
 
 use synod_byzantine::bracha::{BrachaEvent, BrachaMessage, Config, Name, Values, Watch, watch};
-use synod_protocol::{Algorithm, ClientId, Note};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Disagreement, Draws, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -131,5 +134,12 @@ impl Simulated for Bracha {
 
     fn usual() -> Usual {
         Usual { nodes: 4, clients: 4, operations: 200, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new().fixed("nodes window").free("resend_interval").report(|_, config| {
+            let all: Vec<_> = (1..=config.nodes).map(NodeId).collect();
+            Report::new().needs(all.len() - (all.len() - 1) / 3, &all, "nodes")
+        })
     }
 }

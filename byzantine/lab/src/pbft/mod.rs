@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use synod_byzantine::pbft::{self, Config, Event, Message, Watch};
 use synod_kv::{Command, Store};
-use synod_protocol::{Algorithm, ClientId, NodeId, Nodes, Note, Shared, Signature};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Nodes, Note, Shared, Signature,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Disagreement, Draws, KnobError, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -215,6 +218,27 @@ impl Simulated for Pbft {
     /// Each batch takes two rounds of messages from all to all, so a minute of them makes a large trace.
     fn usual() -> Usual {
         Usual { operations: 400, sim_time: Duration::from_secs(15), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("replicas checkpoint_every window piece_bytes")
+            .free("batch in_flight view_timeout doublings retransmit")
+            .report(|node, config| {
+                let (view, replicas) =
+                    (synod_protocol::Node::view(node), Vec::from_iter(config.replica_ids()));
+                let report = Report::new()
+                    .needs(config.quorum(), &replicas, "replicas")
+                    .detail("view", view.view)
+                    .detail("primary", config.primary(view.view));
+                if node.replica().is_none() {
+                    return report.role("gateway");
+                }
+                report
+                    .role(if Self::is_favourite(node) { "primary" } else { "backup" })
+                    .detail("executed", view.executed)
+                    .unready_if(view.is_changing, "it is changing views")
+            })
     }
 }
 

@@ -18,7 +18,12 @@ use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, ChainMessage, Config, Reads, RoleName, Watch};
 use synod_kv::{Command, Store};
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, Quorum, StateMachine, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note, Quorum, StateMachine,
+    deployment::Deployment,
+    deployment::{Need, Report},
+    has_place,
+};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -246,6 +251,14 @@ impl<R: Answered> Simulated for ChainReplication<R> {
     fn narrator() -> Box<dyn Narrator<ChainNode>> {
         Box::new(ChainNarrator::default())
     }
+
+    fn deployment() -> Deployment<Self::Node> {
+        let free = "reads least heartbeat_interval detection_interval resend_interval max_entries_per_update rejoins";
+        Deployment::<Self::Node>::new()
+            .fixed("servers master")
+            .free(free)
+            .report(|node, config| report(node, config, &[config.master]))
+    }
 }
 
 impl<R: Answered> Replicates for ChainReplication<R> {
@@ -255,4 +268,16 @@ impl<R: Answered> Replicates for ChainReplication<R> {
     fn answers_dirty(event: &ChainEvent) -> bool {
         matches!(event, ChainEvent::AnsweredReads { dirty: 1.., .. })
     }
+}
+
+/// Describes a server or a master for real nodes.
+#[doc(hidden)]
+pub fn report(node: &ChainNode, config: &Config, masters: &[NodeId]) -> Report {
+    use synod_chain_replication::RoleName::{Joining, Outside};
+    let (is_in_chain, last) = (!matches!(node.role(), Joining | Outside), node.last().0);
+    let mut report = Report::new().term(node.epoch().0).store_bytes(node.state_machine().bytes());
+    let (masters, servers) = (masters.into(), config.servers.clone());
+    report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });
+    report.snapshot_index = Some(last);
+    report.list("chain", &node.configuration().chain)
 }

@@ -18,7 +18,12 @@
 //! Clients ask what all clients of the store ask (`key_value.rs`).
 use synod_chain_replication::{self as chain, RoleName};
 use synod_kv::Command;
-use synod_protocol::{Algorithm, ClientId, Effect, Input, NodeId, Note, What, has_place, note::Importance};
+use synod_protocol::{
+    Algorithm, ClientId, Effect, Input, NodeId, Note, What,
+    deployment::{Deployment, Report},
+    has_place,
+    note::Importance,
+};
 use synod_raft::{self as raft, RaftEvent};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
@@ -257,5 +262,23 @@ impl Simulated for ChainRaft {
 
     fn narrator() -> Box<dyn Narrator<ChainRaftNode>> {
         Box::new(ChainRaftNarrator::default())
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("masters.members chain.servers chain.master")
+            .free("masters chain")
+            .report(|node, config| match (node.master(), node.chain()) {
+                (Some(master), _) => synod_raft_lab::raft::report(master).role(if master.is_leader() {
+                    "leading master"
+                } else {
+                    "master"
+                }),
+                (_, Some(server)) => {
+                    synod_chain_replication_lab::chain::report(server, &config.chain, &config.masters.members)
+                        .role(server.role())
+                }
+                (None, None) => Report::new(),
+            })
     }
 }

@@ -87,7 +87,7 @@ fn a_node_is_ready_when_it_has_a_leader_and_has_caught_up() {
 #[test]
 fn a_node_of_any_algorithm_becomes_ready_and_only_some_need_peers() {
     for (algorithm, nodes, is_ready_alone) in
-        [("multipaxos", 3, false), ("chain", 4, false), ("abd", 3, true)]
+        [("multipaxos", 3, false), ("chain", 4, false), ("abd", 3, false), ("crdt", 3, true)]
     {
         let cluster = Cluster { algorithm, ..Cluster::new(&format!("nodes-ready-{algorithm}"), nodes) };
         let _first = cluster.start("--id 1");
@@ -225,4 +225,43 @@ fn the_environment_names_the_node_whose_disk_is_replaced() {
         serde_json::from_slice::<serde_json::Value>(&identity).expect("it is JSON")["disk"].as_u64()
     });
     assert_eq!(disks, [0, 1, 0].map(Some));
+}
+
+#[test]
+fn a_node_keeps_its_store_private_and_below_its_limit() {
+    use std::os::unix::fs::PermissionsExt;
+    let cluster = Cluster::new("nodes-store-limit", 1);
+    cluster.edit(|text| format!("store_limit = \"8KiB\"\n{text}"));
+    let _node = cluster.start_after("umask 022", "--id 1");
+    let value = "v".repeat(5_000);
+    cluster.prints(&format!("kv put a {value}"));
+    cluster.refuses(&format!("kv put b {value} --timeout 60s"), 2, "could take it past 8192; delete keys");
+    assert_eq!(cluster.metric(1, "synod_store_bytes"), 5_161);
+    assert_eq!(cluster.metric(1, "synod_call_errors_total{code=\"ResourceExhausted\"}"), 1);
+    assert!(cluster.metric(1, "synod_call_seconds_count") >= 2);
+    cluster.prints("kv delete a");
+    cluster.prints(&format!("kv put b {value}"));
+    for (path, mode) in [("n1", 0o700), ("n1/log-00000000000000000000", 0o600)] {
+        assert_eq!(
+            fs::metadata(cluster.folder.join(path)).expect("it is there").permissions().mode() & 0o777,
+            mode
+        );
+    }
+}
+
+#[test]
+fn a_node_counts_the_lines_that_it_cannot_log_and_ends_with_goaway() {
+    let cluster = Cluster::new("nodes-goaway", 1);
+    // Nobody reads the pipe, and `yes` fills it.
+    let script = "mkfifo log; exec 3<>log; yes >log 3>&- & RUST_LOG=synod_runtime=debug exec \"$0\" node raft --id 1 2>log";
+    let mut node =
+        super::Program::shell(script).arg(env!("CARGO_BIN_EXE_synod")).current_dir(&cluster.folder).start();
+    until("it serves", || synod(&cluster.folder, "kv put a b").status.success());
+    until("it drops lines", || cluster.metric(1, "synod_log_lines_dropped_total") > 0);
+    let (mut socket, mut frames) = (cluster.connection(1, b""), vec![0; 9]);
+    socket.read_exact(&mut frames).expect("the node sends its settings");
+    node.signal(&["TERM"]);
+    let _ = socket.read_to_end(&mut frames);
+    assert!(frames.windows(9).any(|head| head == &frame(7, 0, 0, &[0; 8])[..9]), "{frames:?}");
+    assert!(node.output().status.success());
 }

@@ -18,6 +18,8 @@ mod copies;
 mod backups;
 mod format_1;
 mod torture;
+mod declared;
+mod manual;
 
 /// Only a test that fails waits so long.
 const PATIENCE: Duration = Duration::from_secs(90);

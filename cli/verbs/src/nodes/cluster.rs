@@ -20,7 +20,7 @@ use synod_runtime::{Client, Config, LAYOUT, Local, proto::StatusResponse};
 
 use super::{
     CONFIG, FOLDER, Watching,
-    client::{number, role},
+    admin::{number, role},
     duration, files,
     folder::{self, Shape},
     settings,
@@ -169,7 +169,10 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
         .extend(old.settings.into_iter().filter(|(name, _)| shape.set.iter().all(|(new, _)| new != name)));
     // The nodes would refuse such a change too, but only after the config that fits their data had been overwritten.
     if let (Some(before), Ok(after)) = (before, settings(entry, &config, "--set"))
-        && let Some(name) = LAYOUT.into_iter().find(|name| before[name] != after[name])
+        && let Some(name) = LAYOUT
+            .into_iter()
+            .chain((entry.real.unbooted)(&after, None).settings().fixed())
+            .find(|name| before[name] != after[name])
     {
         return Err(Failure::usage(anyhow!(
             "{} has data for {name} = {}, which cannot change; remove the folder, or name another with --dir",

@@ -136,7 +136,12 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
             synod_runtime::warn(&format!("{} spans did not reach the collector", export.dropped()));
         }
     }
-    served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, entry, obstacle))
+    let ended = served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, entry, obstacle));
+    if !synod_runtime::flush_log() {
+        // Printing the error would block, and a node that never exits is never restarted.
+        std::process::exit(ended.unwrap_or_else(|failure| failure.exit) as i32);
+    }
+    ended
 }
 
 /// Kubernetes restarts all pods when their arguments change, but none when a variable's source does. All pods get the variable, so it

@@ -2,6 +2,7 @@
 use std::{
     fs::{self, File},
     io::{self, BufWriter, Write},
+    ops::Range,
     path::{Path, PathBuf},
     sync::atomic::Ordering::Relaxed,
     time::Duration,
@@ -40,6 +41,7 @@ Examples:
   synod torture raft --for 60s                        five processes, with process and network faults
   synod torture raft --for 10s --faults crash --record run
   synod torture chain --faults all,mistakes           also inject operator errors
+  synod torture raft --faults machine --ports 20000-20099   hung and full disks and the like, on these ports only
   synod torture raft --config cluster.toml            only run the clients, against a new cluster with your own nemesis
 
 Faults: crash is SIGKILL with the loss of all unsynced writes, and pause is SIGSTOP. Proxies between the nodes inject
@@ -48,7 +50,11 @@ partition, one-way, delay and loss. The `mistakes` are operator errors, which mu
   old-copy                 a node starts with an old copy of its data
   replaced-disk            a node with intact data is given --replaced-disk
   added-nodes              a majority of new nodes is added to the config file
-  other-cluster            a client calls with the config of another cluster (docs/torture.md)
+  other-cluster            a client calls with the config of another cluster
+The faults of a `machine` hit one node, which must notice them or go on (docs/torture.md):
+  hung-disk, full-disk     its fsync hangs, or finds the disk full
+  full-stderr, few-files   its log is not read; it gets more connections than it may open files
+  wrong-clock              its clock is a day ahead
 Ctrl-C ends the faults early, and the history is still checked.";
 
 /// The checker may take so many steps for each call, and a million more.
@@ -71,8 +77,8 @@ pub(crate) struct TortureArgs {
     shape: Shape,
 
     /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
-    /// replaced-disk, lost-disk, added-nodes, other-cluster. Or all (the first six), mistakes (the last six), or
-    /// none [default: those of the first six that the algorithm tolerates]
+    /// replaced-disk, lost-disk, added-nodes, other-cluster, hung-disk, full-disk, full-stderr, few-files, wrong-clock.
+    /// Or all (the first six), mistakes (the next six), machine (the last five), or none [default: those of the first six that the algorithm tolerates]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
@@ -96,6 +102,10 @@ pub(crate) struct TortureArgs {
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 
+    /// Listen only on these ports of loopback; N nodes and their proxies need N² + N + 4 [default: free ones]
+    #[arg(long, value_name = "FIRST-LAST", value_parser = ports, conflicts_with = "config")]
+    ports: Option<Range<u16>>,
+
     /// Use the running cluster of this config; start no node and inject no fault
     #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "set", "tls", "faults", "otlp", "record"])]
     config: Option<PathBuf>,
@@ -108,20 +118,34 @@ pub(crate) struct TortureArgs {
     json: bool,
 }
 
+fn ports(text: &str) -> Result<Range<u16>, String> {
+    let (first, last) = text.split_once('-').or(text.split_once("..")).unwrap_or_default();
+    let range = first
+        .trim()
+        .parse()
+        .ok()
+        .zip(last.trim().parse::<u16>().ok())
+        .map(|(first, last)| first..last.saturating_add(1));
+    range
+        .filter(|it| it.start > 0 && !it.is_empty())
+        .ok_or_else(|| "write the first and the last port: 20000-20099".into())
+}
+
 #[derive(Clone, Debug)]
 struct Faults(Vec<Fault>);
 
 fn faults(list: &str) -> Result<Faults, String> {
-    let all = || Fault::ALL.iter().chain(Fault::ALL_MISTAKES).copied();
+    let all = || Fault::ALL.iter().chain(Fault::ALL_MISTAKES).chain(Fault::MACHINE).copied();
     let known = || {
         format!(
-            "there are {}; or write all, mistakes or none",
+            "there are {}; or write all, mistakes, machine or none",
             all().map(Fault::name).collect::<Vec<_>>().join(", ")
         )
     };
     let named = |name: &str| match name.trim() {
         "all" => Ok(Fault::ALL.into()),
         "mistakes" => Ok(Fault::ALL_MISTAKES.into()),
+        "machine" => Ok(Fault::MACHINE.into()),
         name => all().find(|fault| fault.name() == name).map(|fault| vec![fault]).ok_or_else(known),
     };
     match list {
@@ -135,10 +159,11 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let out = args.out.clone().unwrap_or_else(|| format!("synod-out/{}-torture-{seed}", entry.name()).into());
     if args.twins == Some(1) && args.faults.iter().flat_map(|it| &it.0).any(|it| !Fault::ALL.contains(it)) {
         return Err(Failure::usage(anyhow!(
-            "--twins: operator mistakes need one data folder for each node; leave them out"
+            "--twins: operator mistakes and the faults of a machine need one data folder for each node; leave them out"
         )));
     }
-    let (config, own, twin) = prepare(args, &out)?;
+    let mut ports = args.ports.clone();
+    let (config, own, twin) = prepare(args, &out, &mut ports)?;
     let mut process =
         twin.as_ref().zip(own.as_ref()).map(|(twin, own)| twin.start(&own.0, &out)).transpose()?;
     let is_borne =
@@ -171,7 +196,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         ends_session,
         interrupted: interrupted.clone(),
     };
-    let mut report = torture::run(plan, &mut |at, answered, what| {
+    let mut report = torture::run_on(plan, ports, &mut |at, answered, what| {
         if !json {
             println!("{:>8.1}s  {:>9} answered  {what}", at.as_secs_f64(), grouped(answered));
         }
@@ -220,7 +245,8 @@ fn unwritable(path: &Path) -> impl Fn(io::Error) -> Failure {
 
 type Prepared = (Config, Option<(Launch, Proxies)>, Option<Twin>);
 
-fn prepare(args: &TortureArgs, out: &Path) -> Result<Prepared, Failure> {
+/// Takes the ports of the nodes, the twin and the proxies from the front of `ports`.
+fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Result<Prepared, Failure> {
     let entry = args.algorithm;
     if let Some(path) = &args.config {
         let config = ConfigArg { config: Some(path.clone()) }.read()?;
@@ -241,10 +267,22 @@ fn prepare(args: &TortureArgs, out: &Path) -> Result<Prepared, Failure> {
         )));
     }
     let nodes = args.shape.count(entry);
-    let port = free_ports(nodes as u16 + 1)
-        .ok_or_else(|| Failure::environment(anyhow!("loopback has no free ports")))?;
+    let (needed, own) = (nodes * nodes + nodes + 4, nodes as u16 + 2);
+    let port = match ports {
+        Some(ports) if ports.len() < needed as usize => {
+            return Err(Failure::usage(anyhow!(
+                "--ports: {nodes} nodes need {needed} ports, and the range has {}",
+                ports.len()
+            )));
+        }
+        Some(ports) => std::mem::replace(ports, ports.start + own..ports.end).start,
+        None => free_ports(own).ok_or_else(|| Failure::environment(anyhow!("loopback has no free ports")))?,
+    };
     let mut config = args.shape.config(entry, nodes, port);
-    let mut proxies = Proxies::bind(&mut config)?;
+    let mut proxies = match ports {
+        Some(ports) => Proxies::bind_to(&mut config, ports)?,
+        None => Proxies::bind(&mut config)?,
+    };
     let twin = (args.twins == Some(1))
         .then(|| Twin::plan(entry, &mut config, &mut proxies, port + nodes as u16))
         .transpose()?;

@@ -22,7 +22,7 @@ pub(super) struct Twin {
 }
 
 impl Twin {
-    /// Gives the first node that may lie a twin on this port, and routes a third of the other candidates to it. Clients call the
+    /// Gives the first node that may lie a twin on this port (the next one is used too), and routes a third of the other candidates to it. Clients call the
     /// original, so that copy keeps a quorum.
     pub(super) fn plan(
         entry: &Entry,
@@ -41,7 +41,8 @@ impl Twin {
             )));
         }
         let (id, side) = (*id, others[..(others.len() / 3).max(1)].to_vec());
-        let (address, nowhere) = (format!("127.0.0.1:{port}"), nowhere().map_err(Failure::environment)?);
+        let (address, nowhere) =
+            (format!("127.0.0.1:{port}"), nowhere(port + 1).map_err(Failure::environment)?);
         side.iter().for_each(|from| proxies.redirect((*from, id), &address));
         let mut twin_config = config.clone();
         let (original, twin) =
@@ -73,8 +74,8 @@ impl Twin {
 }
 
 /// Returns the address of a port of this process that closes every connection.
-fn nowhere() -> std::io::Result<String> {
-    let listener = TcpListener::bind("127.0.0.1:0")?;
+fn nowhere(port: u16) -> std::io::Result<String> {
+    let listener = TcpListener::bind(("127.0.0.1", port))?;
     let address = listener.local_addr()?.to_string();
     thread::Builder::new().spawn(move || listener.incoming().for_each(drop))?;
     Ok(address)

@@ -9,7 +9,10 @@
 //! | `scopes.rs` | the trees that the model checker explores |
 //! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
 use synod_concurrency::{Config, Packet, Pid, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
-use synod_protocol::{Algorithm, ClientId, Effect, Note};
+use synod_protocol::{
+    Algorithm, ClientId, Effect, Note,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Disagreement, Draws, Fault, KnobError, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -165,5 +168,9 @@ impl Simulated for Supervisor {
     /// Crashes are rare enough that the default intensity absorbs most of them.
     fn usual() -> Usual {
         Usual { nodes: workload::PLACES, clients: 2, operations: 24, ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new().fixed("tree").report(|_, _| Report::new())
     }
 }

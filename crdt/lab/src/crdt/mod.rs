@@ -15,7 +15,11 @@ use synod_crdt::{
     board::{Board, Change, Seen},
     replica::{Config, CrdtEvent, CrdtMessage, History, Replica, Replication, Request, Response, View},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place,
+};
 use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -170,5 +174,12 @@ impl Simulated for Crdt {
     /// The board grows with each change, and whole states are sent: a minute of them fills a disk.
     fn usual() -> Usual {
         Usual { operations: 400, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("members replication")
+            .free("exchange_interval most_kept")
+            .report(|_, config| Report::new().voters(&config.members))
     }
 }

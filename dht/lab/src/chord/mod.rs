@@ -10,7 +10,10 @@
 use std::time::Duration;
 
 use synod_dht::{ChordEvent, ChordMessage, Config, Request, Response, Watch, watch};
-use synod_protocol::{Algorithm, ClientId, Note};
+use synod_protocol::{
+    Algorithm, ClientId, Note,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Disagreement, Draws, Fault, KnobError, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -186,5 +189,19 @@ impl Simulated for Chord {
 
     fn usual() -> Usual {
         Usual { nodes: 7, operations: 600, sim_time: Duration::from_secs(15), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new().fixed("ids base successors").free("period timeout").report(
+            |node, config| {
+                let view = synod_protocol::Node::view(node);
+                Report::new()
+                    .detail("position", format!("{:016x}", config.id(node.id())))
+                    .list("predecessor", view.predecessor)
+                    .list("successors", &view.successors)
+                    .detail("keys", view.keys)
+                    .unready_if(view.predecessor.is_none(), "it is not in the ring")
+            },
+        )
     }
 }

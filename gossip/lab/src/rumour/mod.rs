@@ -13,7 +13,11 @@ use synod_gossip::rumour::{
     self, Config, Exchange, Request, RumourEvent, RumourMessage, View,
     invariants::{self, Watch},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place,
+};
 use synod_simulator::{CONVERGENCE, Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -205,5 +209,12 @@ impl Simulated for Rumour {
             sim_time: std::time::Duration::from_secs(10),
             ..Usual::default()
         }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("sites")
+            .free("exchange k feedback coin cycle anti_entropy_every")
+            .report(|_, _| Report::new())
     }
 }

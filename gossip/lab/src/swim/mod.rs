@@ -16,7 +16,11 @@ use synod_gossip::swim::{
     self, Config, Request, SwimEvent, SwimMessage, View,
     invariants::{self, Watch},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place,
+};
 use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -203,5 +207,12 @@ impl Simulated for Swim {
     /// The calls only look at the lists, so a few are enough.
     fn usual() -> Usual {
         Usual { clients: 2, operations: 100, sim_time: Duration::from_secs(20), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("addresses founders")
+            .free("period round_trip k alpha lifeguard lambda updates_per_packet reconnect_every")
+            .report(|node, _| Report::new().list("members", node.group()))
     }
 }

@@ -12,7 +12,11 @@
 use std::time::Duration;
 
 use synod_mapreduce::{Config, MapReduceEvent, Message, Response, View, Watch, text::TextJob};
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place,
+};
 use synod_simulator::{Draws, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -177,5 +181,18 @@ impl Simulated for MapReduce {
     /// Few jobs at a time, so that one can follow them.
     fn usual() -> Usual {
         Usual { clients: 2, operations: 100, sim_time: Duration::from_secs(20), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("coordinator")
+            .free("workers heartbeat_interval lease backup_after regions_survive work")
+            .report(|_, config| {
+                Report::new().needs(1, &[config.coordinator], "coordinators").needs(
+                    1,
+                    &config.workers,
+                    "workers",
+                )
+            })
     }
 }

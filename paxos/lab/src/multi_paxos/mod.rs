@@ -17,7 +17,11 @@ use synod_paxos::{
     QuorumSizes,
     multi::{self, Config, LeaseConfig, MultiPaxosEvent, MultiPaxosMessage, Watch},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, StateMachine, has_place};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note, StateMachine,
+    deployment::{Deployment, Report},
+    has_place,
+};
 use synod_simulator::{Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 
@@ -216,6 +220,21 @@ impl Simulated for MultiPaxos {
 
     fn narrator() -> Box<dyn Narrator<MultiPaxosNode>> {
         Box::new(MultiPaxosNarrator::default())
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        let free = "spares election_timeout heartbeat_interval max_slots_per_message max_runs_in_flight snapshot_every \
+                    kept_behind_snapshot lease";
+        Deployment::<Self::Node>::new().fixed("members quorums window").free(free).report(|node, _| {
+            let view = synod_protocol::Node::view(node);
+            let mut report = Report::new().term(view.promised.round).follows(
+                view.leader,
+                view.chosen.0,
+                view.last_voted.0,
+            );
+            report.snapshot_index = Some(view.snapshot.0);
+            report.voters(node.schedule().latest().members()).store_bytes(node.state_machine().bytes())
+        })
     }
 }
 

@@ -16,7 +16,11 @@ use synod_paxos::{
     QuorumSizes,
     single::{self, Config, PaxosEvent, PaxosMessage, Phase, Watch},
 };
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, majority};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place, majority,
+};
 use synod_simulator::{Draws, Predicates, Sometimes};
 use synod_telemetry::Narrator;
 
@@ -163,6 +167,14 @@ impl Simulated for Paxos {
     fn usual() -> Usual {
         let usual = Usual::following::<Paxos>(include_str!("duel.toml"));
         Usual { clients: 10, operations: 120, sim_time: Duration::from_secs(3), ..usual }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new().fixed("members quorums").free("retry").report(|node, config| {
+            let report =
+                Report::new().term(synod_protocol::Node::view(node).promised.round).voters(&config.members);
+            report.needs(config.quorums.phase_1.max(config.quorums.phase_2), &config.members, "acceptors")
+        })
     }
 }
 

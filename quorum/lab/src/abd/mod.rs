@@ -12,7 +12,11 @@
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Abd.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, majority};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place, majority,
+};
 use synod_quorum::abd::{self, AbdEvent, AbdMessage, Config, Request, Watch};
 use synod_simulator::{Draws, KnobError, Predicates, Sometimes};
 use synod_telemetry::Narrator;
@@ -170,5 +174,17 @@ impl Simulated for Abd {
     /// Each call takes two rounds of messages to all servers, so a minute of them makes a large trace.
     fn usual() -> Usual {
         Usual { operations: 600, sim_time: Duration::from_secs(15), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new().fixed("members read_quorum write_quorum").free("retry").report(
+            |_, config| {
+                Report::new().voters(&config.members).needs(
+                    config.read_quorum.max(config.write_quorum),
+                    &config.members,
+                    "servers",
+                )
+            },
+        )
     }
 }

@@ -12,7 +12,11 @@
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Dynamo.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, majority};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place, majority,
+};
 use synod_quorum::dynamo::{
     self, Config, DynamoEvent, DynamoMessage, Request, Response, View, Watch,
     invariants::{self, DELETED_STAYS_DELETED, NO_WRITE_IS_LOST, READS_ARE_FRESH, WRITES_HAVE_W_COPIES},
@@ -215,6 +219,19 @@ impl Simulated for Dynamo {
     /// Stand-ins, repairs and siblings come about within seconds, and a longer story only repeats them.
     fn usual() -> Usual {
         Usual { operations: 400, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("members points replicas read_quorum write_quorum")
+            .free("sloppy collects tree_levels patience hand_off_every compare_every collect_every")
+            .report(|_, config| {
+                Report::new().voters(&config.members).needs(
+                    config.read_quorum.max(config.write_quorum),
+                    &config.members,
+                    "servers",
+                )
+            })
     }
 }
 

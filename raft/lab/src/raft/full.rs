@@ -2,7 +2,10 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, Quorum, StateMachine, What, has_place, majority};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note, Quorum, StateMachine, What, deployment::Deployment,
+    deployment::Report, has_place, majority,
+};
 use synod_raft::{AsServer, Denial, RaftEvent, RaftMessage, Request, Response, Settings, Watch};
 use synod_simulator::{Draws, Fault, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
@@ -229,8 +232,30 @@ impl Simulated for FullRaft {
     fn narrator() -> Box<dyn Narrator<FullNode>> {
         Box::new(NarratorOf::default())
     }
+
+    fn deployment() -> Deployment<Self::Node> {
+        let free = "spares election_timeout heartbeat_interval catch_up_timeout send_early follower_reads lease_drift_ppm \
+                    session_timeout snapshot_after_bytes snapshot_piece_bytes max_appends_in_flight max_backoffs \
+                    max_bytes_in_flight max_bytes_per_message max_entries_per_append max_entries_per_apply max_uncommitted_bytes \
+                    max_uncommitted_entries";
+        Deployment::<Self::Node>::new().fixed("members cluster").free(free).report(|node, _| {
+            let mut report =
+                report(node).voters(node.members().voters()).store_bytes(node.state_machine().bytes());
+            report.learners = node.members().learners().into();
+            report
+        })
+    }
 }
 
 impl Replicates for FullRaft {
     const VICTIMS: &'static [(&'static str, Victim)] = Raft::VICTIMS;
+}
+
+/// Describes any Raft server for real nodes, also one inside another algorithm.
+#[doc(hidden)]
+pub fn report<S: StateMachine>(server: &synod_raft::Server<S>) -> Report {
+    let view = synod_protocol::Node::view(server);
+    let mut report = Report::new().term(view.current_term.0);
+    report.snapshot_index = view.snapshot_index.map(|index| index.0);
+    report.follows(view.leader, view.commit_index.0, view.last_log_index.0)
 }

@@ -40,6 +40,7 @@ mod scopes;
 mod memory;
 mod conform;
 
+pub use full::report;
 pub use memory::MemoryOf;
 pub use spans::NarratorOf;
 pub use story::SummaryOf;

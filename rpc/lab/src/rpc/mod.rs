@@ -10,7 +10,10 @@
 //! | `conform.rs` | steps as actions of the specs in `tla/rpc` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, Nodes, Note};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Nodes, Note,
+    deployment::{Deployment, Report},
+};
 use synod_rpc::{
     Config, Earning, History, Message, Outcome, Rpc, RpcEvent, Semantics, View, Watch, Work, policies::Jitter,
 };
@@ -195,5 +198,15 @@ impl Simulated for RemoteCalls {
 
     fn usual() -> Usual {
         Usual { nodes: 3, operations: 1_000, sim_time: Duration::from_secs(20), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        let free = "checked_as fan_out timeout attempts deadline backoff backoff_waits budget budget_per_mille budget_ceiling \
+                    hedge_after breaker breaker_open_for breaker_probes bulkhead workers service service_time queue order \
+                    rate_limit";
+        Deployment::<Self::Node>::new()
+            .fixed("nodes layers semantics")
+            .free(free)
+            .report(|_, _| Report::new())
     }
 }

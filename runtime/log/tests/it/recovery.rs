@@ -77,7 +77,7 @@ fn no_crash_at_any_operation_loses_what_was_committed() {
                 disk.state().left = Some(left);
                 match fill(disk.clone(), &mut committed) {
                     Ok(()) | Err(LogError::Disk { .. }) => {}
-                    Err(error) => assert!(error.to_string().contains("cannot be cut off"), "{error}"),
+                    Err(error) => panic!("a full disk is called damage: {error}"),
                 }
                 // With seed 0 only the process dies, and the cache of the operating system stays.
                 if seed > 0 {

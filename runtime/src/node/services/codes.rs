@@ -1,6 +1,7 @@
 //! Corrects two status codes in which tonic departs from gRPC's table: CANCELLED for a deadline that has passed, and OUT_OF_RANGE for a
-//! request that is too long.
+//! request that is too long. This layer sees each call's final status, so it also measures the calls.
 use std::{
+    sync::{Arc, Mutex},
     task::{Context, Poll},
     time::Duration,
 };
@@ -11,7 +12,7 @@ use tonic::{
     codegen::{BoxFuture, Service, http},
 };
 
-use crate::store::Reason;
+use crate::{metrics::Histogram, store::Reason};
 
 pub(super) const TIMEOUT: &str = "grpc-timeout";
 
@@ -19,15 +20,37 @@ pub(super) const TIMEOUT: &str = "grpc-timeout";
 #[derive(Clone, Copy)]
 pub(super) struct Deadline(pub(super) Instant);
 
-/// `Codes(())` is a layer for the whole server. There it starts its timer before tonic does, and is polled first, so it always wins.
+/// The times and the status codes of the calls of the services `Kv` and `Calls`.
+#[derive(Clone, Default)]
+pub(in crate::node) struct Measured {
+    pub(in crate::node) times: Histogram,
+    pub(in crate::node) codes: [u64; 17],
+}
+
+/// Counts a call when it is dropped, so that a call that its client cancels counts too.
+struct Measuring(Arc<Mutex<Measured>>, Instant, Code);
+
+impl Drop for Measuring {
+    fn drop(&mut self) {
+        let Ok(mut measured) = self.0.lock() else { return };
+        measured.times.add(self.1.elapsed());
+        measured.codes[self.2 as usize] += 1;
+    }
+}
+
+fn code<T>(response: &http::Response<T>) -> Code {
+    response.headers().get("grpc-status").map_or(Code::Ok, |code| Code::from_bytes(code.as_bytes()))
+}
+
+/// `Codes((), _)` is a layer for the whole server. There it starts its timer before tonic does, and is polled first, so it always wins.
 #[derive(Clone)]
-pub(in crate::node) struct Codes<S>(pub(in crate::node) S);
+pub(in crate::node) struct Codes<S>(pub(in crate::node) S, pub(in crate::node) Arc<Mutex<Measured>>);
 
 impl<S> tower_layer::Layer<S> for Codes<()> {
     type Service = Codes<S>;
 
     fn layer(&self, inner: S) -> Codes<S> {
-        Codes(inner)
+        Codes(inner, self.1.clone())
     }
 }
 
@@ -46,7 +69,10 @@ where
 
     fn call(&mut self, mut request: http::Request<In>) -> Self::Future {
         let timeout = request.headers().get(TIMEOUT).and_then(|value| timeout(value.to_str().ok()?));
-        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        let (now, path) = (Instant::now(), request.uri().path());
+        let is_measured = path.starts_with("/synod.v1.Kv/") || path == "/synod.v1.Calls/Call";
+        let mut measuring = is_measured.then(|| Measuring(self.1.clone(), now, Code::Cancelled));
+        let deadline = timeout.and_then(|timeout| now.checked_add(timeout));
         if let Some(deadline) = deadline {
             request.extensions_mut().insert(Deadline(deadline));
         }
@@ -58,14 +84,14 @@ where
                     Ok(response) => response?,
                     Err(_) => {
                         let why = "the call's deadline has passed; the call may still take effect";
-                        return Ok(Reason::NoAnswer.status(why, []).into_http());
+                        Reason::NoAnswer.status(why, []).into_http()
                     }
                 },
             };
             // No service of a node answers OUT_OF_RANGE by itself. Other statuses are not decoded, so that a refusal stays cheap.
-            let code = response.headers().get("grpc-status").map(|code| Code::from_bytes(code.as_bytes()));
-            let too_long = code.filter(|code| *code == Code::OutOfRange);
-            Ok(match too_long.and_then(|_| Status::from_header_map(response.headers())) {
+            let too_long =
+                (code(&response) == Code::OutOfRange).then(|| Status::from_header_map(response.headers()));
+            let response = match too_long.flatten() {
                 Some(status) => {
                     let why = status
                         .message()
@@ -73,7 +99,9 @@ where
                     Reason::RequestTooLong.status(why, []).into_http()
                 }
                 None => response,
-            })
+            };
+            measuring.iter_mut().for_each(|it| it.2 = code(&response));
+            Ok(response)
         })
     }
 }
@@ -127,7 +155,9 @@ mod tests {
     #[test]
     fn a_deadline_that_passes_is_exceeded() {
         let request = http::Request::builder().header(TIMEOUT, "1m").body(()).expect("a request");
-        let call = async { tokio::time::timeout(Duration::from_secs(60), Codes(Silent).call(request)).await };
+        let call = async {
+            tokio::time::timeout(Duration::from_secs(60), Codes(Silent, Arc::default()).call(request)).await
+        };
         let response =
             crate::runtime().expect("a runtime").block_on(call).expect("it ends").expect("it is answered");
         assert_eq!(

@@ -19,7 +19,7 @@ use tonic_prost::ProstCodec;
 use super::codes::Deadline;
 use crate::{
     Config,
-    client::{CLUSTER, FORWARD, NEVER},
+    client::{CLUSTER, FORCE, FORWARD, NEVER},
     error::reason,
     node::calls::{CALL_TIMEOUT, MOST_CALLS},
     tls::{self, Tls},
@@ -27,7 +27,7 @@ use crate::{
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
 const GRACE: Duration = Duration::from_millis(100);
-const TRACE_HEADERS: [&str; 3] = ["traceparent", "tracestate", "baggage"];
+const PASSED_ON: [&str; 4] = ["traceparent", "tracestate", "baggage", FORCE];
 
 pub(super) struct Forwarder {
     id: NodeId,
@@ -104,7 +104,7 @@ fn onward<T>(request: Request<T>, cluster: &str) -> Request<T> {
     if let Ok(cluster) = cluster.parse() {
         ours.insert(CLUSTER, cluster);
     }
-    for name in TRACE_HEADERS {
+    for name in PASSED_ON {
         for value in theirs.get_all(name).iter() {
             ours.append(name, value.clone());
         }

@@ -13,7 +13,11 @@
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/ChandyLamport.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, link};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place, link,
+};
 use synod_simulator::{Disagreement, Draws, Predicates, Sometimes, Tolerance};
 use synod_snapshot::{Body, Channels, Config, Marks, Pay, Request, Response, SnapshotEvent, Watch};
 use synod_telemetry::Narrator;
@@ -201,5 +205,12 @@ impl Simulated for Snapshot {
     /// The run has few messages, so that one can follow them.
     fn usual() -> Usual {
         Usual { nodes: 4, clients: 4, operations: 400, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("members channels marks ordered application")
+            .free("link")
+            .report(|_, config| Report::new().voters(&config.members))
     }
 }

@@ -12,7 +12,11 @@
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/Stream.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, NodeId, Note, has_place, link};
+use synod_protocol::{
+    Algorithm, ClientId, NodeId, Note,
+    deployment::{Deployment, Report},
+    has_place, link,
+};
 use synod_simulator::{Draws, Predicates, Sometimes, Tolerance};
 use synod_snapshot::stream::{
     Barriers, Config, Entry, Request, Response, Side, StreamEvent, StreamMessage, Watch,
@@ -182,5 +186,11 @@ impl Simulated for Stream {
 
     fn usual() -> Usual {
         Usual { clients: 4, operations: 400, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new().fixed("members barriers keys").free("interval skew link").report(
+            |node, config| Report::new().voters(&config.members).term(synod_protocol::Node::view(node).epoch),
+        )
     }
 }

@@ -9,7 +9,10 @@
 //! | `conform.rs` | steps as actions of `tla/saga/Saga.tla` |
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, Nodes, Note};
+use synod_protocol::{
+    Algorithm, ClientId, Nodes, Note,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Disagreement, Draws, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 use synod_transactions::saga::{
@@ -169,6 +172,13 @@ impl Simulated for Saga {
     /// Sagas overlap only if clients call often.
     fn usual() -> Usual {
         Usual { operations: 1_000, sim_time: Duration::from_secs(10), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("nodes style marks stock")
+            .free("resend deadline")
+            .report(|_, _| Report::new())
     }
 }
 

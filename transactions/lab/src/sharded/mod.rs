@@ -11,7 +11,10 @@
 use std::time::Duration;
 
 use synod_kv::{Command, Output};
-use synod_protocol::{Algorithm, ClientId, Message as _, Note};
+use synod_protocol::{
+    Algorithm, ClientId, Message as _, Note,
+    deployment::{Deployment, Report},
+};
 use synod_simulator::{Draws, Fault, Group, KnobError, Predicates, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 use synod_transactions::sharded::{GroupId, Machine, Request, Response};
@@ -206,5 +209,25 @@ impl Simulated for Sharded {
 
     fn usual() -> Usual {
         Usual { nodes: 9, ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        let free =
+            "retry_interval announce_interval election_timeout heartbeat_interval snapshot_after_bytes";
+        Deployment::<Self::Node>::new().fixed("group_sizes shards joined").free(free).report(
+            |node, config| {
+                let view = synod_protocol::Node::view(node);
+                let report = Report::new().term(view.current_term.0).follows(
+                    view.leader,
+                    view.commit_index.0,
+                    view.last_log_index.0,
+                );
+                let shards = (0..config.shards).filter(|shard| view.serving >> shard & 1 == 1);
+                report
+                    .detail("group", view.group.0)
+                    .list("members", config.members(view.group))
+                    .list("shards", shards)
+            },
+        )
     }
 }

@@ -18,7 +18,7 @@ use super::node::{Event, Inner, Message, Record, SpannerNode, Timer, hand_on};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Log {
-    raft: Raft<Entries>,
+    pub(super) raft: Raft<Entries>,
     /// The term in which the server leads.
     reign: Option<Term>,
     /// A follower has learned the entries up to here.

@@ -2,7 +2,7 @@
 //! This module puts Raft under its groups, and has what the lab needs to test it.
 use std::time::Duration;
 
-use synod_protocol::{Algorithm, ClientId, Message as _, Note};
+use synod_protocol::{Algorithm, ClientId, Message as _, Note, deployment::Deployment};
 use synod_simulator::{Draws, Fault, Group, KnobError, Predicates, Repeat, Sometimes, Tolerance};
 use synod_telemetry::Narrator;
 use synod_transactions::spanner::{Clock, Config, Request, Response, Watch};
@@ -228,5 +228,12 @@ impl Simulated for Spanner {
     /// Each group of one server is needed for most calls, so a minute of faults would be mostly silence.
     fn usual() -> Usual {
         Usual { nodes: 3, operations: 600, sim_time: Duration::from_secs(15), ..Usual::default() }
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Deployment::<Self::Node>::new()
+            .fixed("servers replicas keys clock")
+            .free("uncertainty commit_wait retry lock_timeout")
+            .report(SpannerNode::report)
     }
 }

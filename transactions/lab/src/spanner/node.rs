@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Answer, Caller, Durable, Effect, Effects, Node, NodeId};
+use synod_protocol::{Answer, Caller, Durable, Effect, Effects, Node, NodeId, deployment::Report, majority};
 use synod_raft::{self as raft, RaftEvent, RaftMessage};
 use synod_transactions::spanner::{
     self, Config, Group, Request, Response, Spanner, SpannerEvent, SpannerMessage, View,
@@ -159,6 +159,17 @@ impl SpannerNode {
             Some(log) => log.run_server(&mut self.server, out, step),
             None => out.nest(|inner| step(&mut self.server, inner), hand_on),
         }
+    }
+
+    /// A node is ready when its own group serves. Calls for the keys of other groups may still wait.
+    pub(super) fn report(&self, config: &Config) -> Report {
+        let (group, role) =
+            (self.server.own_group(), if self.server.leads() { "leader" } else { "follower" });
+        let members: Vec<_> = config.members(group).collect();
+        let report = Report::new().role(role).detail("group", group).list("members", &members);
+        let report = report.needs(majority(members.len()), &members, "members of its group");
+        let Some(view) = self.log.as_ref().map(|log| log.raft.view()) else { return report };
+        report.term(view.current_term.0).follows(view.leader, view.commit_index.0, view.last_log_index.0)
     }
 
     /// Says whether the server's group is a Raft group.

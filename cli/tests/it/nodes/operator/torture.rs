@@ -1,4 +1,4 @@
-//! `synod torture` makes the mistakes of an operator.
+//! `synod torture` makes the mistakes of an operator, and breaks machines.
 use crate::{folder, stderr, stdout, synod};
 
 #[track_caller]
@@ -31,4 +31,28 @@ fn torture_takes_a_disk_for_good_where_the_algorithm_survives_that() {
 fn torture_uses_wrong_configs() {
     check("raft", "added-nodes", "4 nodes that do not reach the old ones");
     check("raft", "other-cluster", "with the config of another cluster");
+}
+
+#[test]
+fn torture_breaks_the_disk_the_log_and_the_limits_of_a_machine() {
+    check("raft", "hung-disk", "noticed that its disk hung");
+    check("raft", "full-disk", "with a full disk");
+    check("raft", "full-stderr", "with a full stderr");
+    check("raft", "few-files", "more connections than it may open files");
+}
+
+#[test]
+fn torture_keeps_to_its_ports() {
+    let (here, first) = (folder("nodes-ports"), synod_runtime::free_ports(10).expect("there are ports"));
+    let run = |last| {
+        synod(&here, &format!("torture raft --for 0s --nodes 2 --clients 1 --out out --ports {first}-{last}"))
+    };
+    assert!(stderr(&run(first + 8)).contains("2 nodes need 10 ports, and the range has 9"));
+    assert!(run(first + 9).status.success());
+    let config = synod_runtime::Config::read(&here.join("out/cluster.toml")).expect("it is a config");
+    let addresses = config.nodes.iter().flat_map(|node| node.routes.values().chain([&node.address]));
+    assert_eq!(
+        addresses.filter(|it| (first..first + 10).any(|port| it.ends_with(&format!(":{port}")))).count(),
+        4
+    );
 }

@@ -1,0 +1,98 @@
+//! Real nodes follow what their algorithm declares: its fixed settings, its readiness and its status.
+use serde_json::Value as Json;
+
+use super::{Nodes, has, until};
+use crate::{stdout, synod};
+
+#[test]
+fn each_algorithm_says_of_every_setting_whether_it_may_change() {
+    for entry in synod_lab::ALGORITHMS {
+        let config = (entry.real.node)((entry.usual)().nodes);
+        let declared = (entry.real.unbooted)(&config, None).settings();
+        for name in config.as_object().expect("settings have names").keys() {
+            assert!(declared.may_change(name).is_some(), "{} does not classify `{name}`", entry.name());
+        }
+        for name in declared.fixed().chain(declared.free()) {
+            let pointer = format!("/{}", name.replace('.', "/"));
+            assert!(config.pointer(&pointer).is_some(), "{} has no setting `{name}`", entry.name());
+        }
+    }
+}
+
+#[test]
+fn a_fixed_setting_must_be_that_of_the_data_folder_and_of_the_peers() {
+    let mut nodes = Nodes::new("fixed", "abd", 3, "");
+    nodes.start(&[1], "");
+    nodes.configure(3, "read_quorum = 1\nwrite_quorum = 3");
+    has(&nodes.is_refused(2, ""), "`read_quorum` must be the same on all nodes: n1 has 2, and n2 has 1");
+    nodes.kill(&[1]);
+    has(&nodes.is_refused(1, ""), "written with `read_quorum = 2`, and the config has `read_quorum = 1`");
+    nodes.configure(3, "retry = \"1s..2s\"");
+    nodes.start(&[1, 2], "");
+    nodes.says(2, "n2 is ready");
+    assert!(!nodes.running[&1].log().contains("has changed"));
+}
+
+impl Nodes {
+    /// Waits until the node's line, or a later line about it, has these words.
+    #[track_caller]
+    pub(super) fn shows(&self, id: u16, words: &str) {
+        let status = || stdout(&synod(&self.folder, "admin status"));
+        until(status, || status().lines().any(|it| it.starts_with(&format!("n{id} ")) && it.contains(words)));
+    }
+}
+
+#[test]
+fn pbft_and_spanner_are_not_ready_without_a_quorum() {
+    let mut pbft = Nodes::new("pbft-quorum", "pbft", 5, "");
+    pbft.configure_other("cluster.toml", "name =", "algorithm = \"pbft\"\nname =");
+    pbft.prints("certs");
+    pbft.start(&[1, 2, 5], "");
+    pbft.shows(5, "is not ready: it reaches 2 replicas, and needs 3");
+    pbft.start(&[3], "");
+    pbft.says(5, "n5 is ready");
+    let status: Json =
+        serde_json::from_str(&stdout(&synod(&pbft.folder, "admin status --json"))).expect("JSON");
+    assert_eq!([&status["nodes"][4]["role"], &status["nodes"][4]["details"]["primary"]], ["gateway", "n1"]);
+    drop(pbft);
+
+    let mut spanner = Nodes::new("spanner-quorum", "spanner", 4, "replicas = 3");
+    spanner.start(&[1, 4], "");
+    spanner.shows(1, "is not ready: it reaches 1 members of its group, and needs 2");
+    spanner.start(&[2], "");
+    spanner.says(1, "n1 is ready");
+    spanner.shows(4, "group 1; members n4");
+}
+
+#[test]
+fn the_status_shows_shards_members_and_the_ring() {
+    for (algorithm, count, settings, words) in [
+        ("sharded", 2, "group_sizes = [1, 1]\nshards = 3", "group 1; members n2; shards 0 1 2"),
+        ("swim", 2, "", "members n1 n2"),
+        ("chord", 3, "", "; predecessor n"),
+    ] {
+        let mut nodes = Nodes::new(&format!("shows-{algorithm}"), algorithm, count, settings);
+        nodes.start(&Vec::from_iter(1..=count), "");
+        nodes.shows(2, words);
+    }
+}
+
+#[test]
+fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
+    let mut nodes = Nodes::new("wrong-clock", "spanner", 3, "");
+    nodes.configure_other("cluster.toml", "name =", "algorithm = \"spanner\"\nname =");
+    std::fs::create_dir(nodes.path("n3"))
+        .and_then(|()| std::fs::write(nodes.path("n3/wrong-clock"), ""))
+        .expect("it is made");
+    nodes.start(&[1, 2, 3], "--tortured");
+    nodes.shows(3, "is not ready: its clock is more than");
+    nodes.says(1, "the clock of n3 is 86400.0 s ahead");
+    let write = |node| format!("call 2+={node} --node {node}");
+    has(
+        &nodes.fails(&format!("{} --timeout 2s", write(3)), 3),
+        "this node takes no calls, because its clock",
+    );
+    nodes.kill(&[3]);
+    nodes.start(&[3], "");
+    nodes.prints(&format!("{} --timeout 60s", write(1)));
+}

@@ -1,0 +1,84 @@
+//! An operator follows docs/recovery.md with TLS, and makes the mistakes that the commands guard against.
+use std::fs;
+
+use super::{Nodes, has, until};
+use crate::{stderr, synod};
+
+const CALM: &str = "election_timeout = \"1s..2s\"";
+
+impl Nodes {
+    fn configure_tls(&self, nodes: u16, settings: &str, certs: &str) {
+        self.configure(nodes, &format!("{CALM}\n{settings}"));
+        self.configure_other("cluster.toml", "name =", &format!("certs = \"{certs}\"\nname ="));
+    }
+
+    /// A busy machine may let a change time out, or make a peer look down.
+    fn changes(&self, line: &str) {
+        let run = || synod(&self.folder, &format!("admin members {line}"));
+        until(|| stderr(&run()), || run().status.success());
+    }
+}
+
+#[test]
+fn the_steps_of_the_manual_work_with_tls() {
+    let mut nodes = Nodes::new("manual", "raft", 1, "");
+    nodes.configure_tls(1, "", "certs");
+    nodes.prints("certs");
+    nodes.start(&[1], "");
+    nodes.put("colour", "blue");
+
+    // Adding nodes.
+    nodes.configure_tls(3, "members = [1]\nspares = [2, 3]", "certs");
+    nodes.prints("certs");
+    nodes.kill(&[1]);
+    nodes.start(&[1, 2, 3], "");
+    nodes.changes("add 2,3");
+    nodes.says(1, "to n1 n2 n3\n");
+
+    // Replacing a disk.
+    nodes.is_met(3);
+    nodes.lose(3);
+    has(&nodes.is_refused(3, ""), "--replaced-disk 1");
+    nodes.start(&[3], "--replaced-disk 1");
+    nodes.says(3, "n3 is ready");
+
+    // Backups, and restoring.
+    nodes.prints("admin backup monday.backup --timeout 60s");
+    nodes.put("colour", "red");
+    nodes.lose(1);
+    nodes.lose(2);
+    nodes.lose(3);
+    nodes.name = "manual-2".into();
+    nodes.configure_tls(2, "", "certs");
+    let old = fs::read(nodes.path("certs/n1.pem")).expect("it is there");
+    has(&nodes.fails("certs", 2), "a `certs` folder of its own");
+    assert_eq!(fs::read(nodes.path("certs/n1.pem")).expect("it is there"), old);
+    nodes.configure_tls(2, "", "certs-2");
+    nodes.prints("certs");
+    has(&nodes.prints("admin restore monday.backup --check"), "keys: 1;");
+    nodes.prints("admin restore monday.backup --id 1");
+    nodes.prints("admin restore monday.backup --id 2");
+    nodes.start(&[1, 2], "");
+    nodes.holds("colour", "blue");
+}
+
+#[test]
+fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
+    let mut nodes = Nodes::new("live-majority", "raft", 3, CALM);
+    nodes.start(&[1, 2], "");
+    nodes.put("colour", "blue");
+    for line in ["admin members 1,3", "admin members remove 2"] {
+        let run = || synod(&nodes.folder, line);
+        until(|| stderr(&run()), || run().status.code() == Some(2));
+        has(&stderr(&run()), "no live majority");
+    }
+    has(&nodes.fails("admin members remove 7", 2), "n7 is no member");
+    nodes.changes("add 3 --learner");
+    nodes.says(2, "to n1 n2 n3 (learner)");
+    nodes.holds("colour", "blue");
+    let is_forced = || {
+        synod(&nodes.folder, "admin members 1,3 --force --timeout 1s");
+        nodes.running.values().any(|node| node.log().contains("a change of members is forced"))
+    };
+    until(|| "the change is not forced".into(), is_forced);
+}

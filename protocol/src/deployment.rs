@@ -1,0 +1,183 @@
+//! What an algorithm declares for real nodes: which settings may change, when a node is ready, and what its status shows.
+//!
+//! ```
+//! # use synod_protocol::{Node, NodeId, deployment::{Deployment, Report}, majority};
+//! # fn members<N: Node>(_: &N::Config) -> &[NodeId] { &[] }
+//! # fn deployment<N: Node>() -> Deployment<N> {
+//! Deployment::new().fixed("members quorum").free("retry").report(|_node, config| {
+//!     let members = members::<N>(config);
+//!     Report::new().voters(members).needs(majority(members.len()), members, "members")
+//! })
+//! # }
+//! ```
+use alloc::{
+    string::{String, ToString},
+    vec::Vec,
+};
+use core::fmt::Display;
+
+use crate::{Node, NodeId};
+
+/// The declaration of an algorithm. Simulations and model checks do not read it.
+#[non_exhaustive]
+pub struct Deployment<N: Node> {
+    /// Says which settings may change.
+    pub settings: Settings,
+    /// Without this, the runtime looks for the fields `leader`, `term` and `commit_index` in the node's view.
+    pub report: Option<fn(&N, &N::Config) -> Report>,
+}
+
+impl<N: Node> Default for Deployment<N> {
+    fn default() -> Self {
+        Deployment { settings: Settings::default(), report: None }
+    }
+}
+
+impl<N: Node> Deployment<N> {
+    /// Declares nothing.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Names the settings that stored data depends on, separated by spaces. A node refuses to start if one has changed.
+    pub fn fixed(mut self, names: &'static str) -> Self {
+        self.settings.fixed = names;
+        self
+    }
+
+    /// Names the settings that may change at a restart. A change of a setting that is neither fixed nor free gets a warning.
+    pub fn free(mut self, names: &'static str) -> Self {
+        self.settings.free = names;
+        self
+    }
+
+    /// Describes a running node. The runtime calls this about ten times a second.
+    pub fn report(mut self, report: fn(&N, &N::Config) -> Report) -> Self {
+        self.report = Some(report);
+        self
+    }
+}
+
+/// The names of an algorithm's settings, as in `cluster.toml`. A name such as `link` also covers `link.window`.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Settings {
+    fixed: &'static str,
+    free: &'static str,
+}
+
+impl Settings {
+    /// Lists the settings that must not change.
+    pub fn fixed(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.fixed.split_whitespace()
+    }
+
+    /// Lists the settings that may change.
+    pub fn free(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.free.split_whitespace()
+    }
+
+    /// Says whether a setting may change. `None`: the algorithm has not classified it.
+    pub fn may_change(&self, setting: &str) -> Option<bool> {
+        let covers = |name| setting.strip_prefix(name).is_some_and(|it| it.is_empty() || it.starts_with('.'));
+        if self.fixed().any(covers) { Some(false) } else { self.free().any(covers).then_some(true) }
+    }
+}
+
+/// The state of one node, for readiness probes, metrics and `synod admin status`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Report {
+    /// Replaces the field `role` of the node's view.
+    pub role: Option<String>,
+    /// The node's term, ballot or epoch.
+    pub term: Option<u64>,
+    /// The node knows the entries up to here to be committed.
+    pub commit_index: Option<u64>,
+    /// The node's latest snapshot ends here.
+    pub snapshot_index: Option<u64>,
+    /// Clients are sent to this node first.
+    pub leader: Option<NodeId>,
+    /// These are the members of the whole cluster. A group within the cluster belongs in `details`.
+    pub voters: Vec<NodeId>,
+    /// These members do not vote.
+    pub learners: Vec<NodeId>,
+    /// The size of the node's store, which `store_limit` in `cluster.toml` bounds.
+    pub store_bytes: Option<u64>,
+    /// The node is ready when all of these are met.
+    pub needs: Vec<Need>,
+    /// Further names and values for the status.
+    pub details: Vec<(&'static str, String)>,
+}
+
+/// A condition for readiness. The runtime judges it, because only the runtime knows which peers the node reaches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "each variant explains its fields")]
+pub enum Need {
+    /// The node reaches its leader, and has committed what the leader had committed a moment ago. Its own log ends at `last_index`.
+    Leader { last_index: u64 },
+    /// The node reaches `count` of these nodes, itself included. `called` is their name in the plural.
+    Peers { count: usize, among: Vec<NodeId>, called: &'static str },
+    /// The node reaches a master and `least` servers of the latest chain. A server must also be in that chain. Its
+    /// history ends at `last`.
+    Chain { masters: Vec<NodeId>, servers: Vec<NodeId>, least: usize, is_in_chain: bool, last: u64 },
+    /// The node is not ready for this reason, such as "it is changing views".
+    Unmet(&'static str),
+}
+
+impl Report {
+    /// Returns the report of a node that is always ready.
+    pub fn new() -> Report {
+        Report::default()
+    }
+
+    /// Sets the role.
+    pub fn role(self, role: impl Display) -> Report {
+        Report { role: Some(role.to_string()), ..self }
+    }
+
+    /// Sets the term, ballot or epoch.
+    pub fn term(self, term: u64) -> Report {
+        Report { term: Some(term), ..self }
+    }
+
+    /// Sets the cluster's voters.
+    pub fn voters(self, voters: &[NodeId]) -> Report {
+        Report { voters: voters.into(), ..self }
+    }
+
+    /// Sets the size of the node's store.
+    pub fn store_bytes(self, bytes: u64) -> Report {
+        Report { store_bytes: Some(bytes), ..self }
+    }
+
+    /// Describes a replica of a log, which is ready when it has caught up with a leader.
+    pub fn follows(mut self, leader: Option<NodeId>, commit_index: u64, last_index: u64) -> Report {
+        self.needs.push(Need::Leader { last_index });
+        Report { leader, commit_index: Some(commit_index), ..self }
+    }
+
+    /// Makes the node ready only while it reaches `count` of these nodes. `called` is their name in the plural.
+    pub fn needs(mut self, count: usize, among: &[NodeId], called: &'static str) -> Report {
+        self.needs.push(Need::Peers { count, among: among.into(), called });
+        self
+    }
+
+    /// Makes the node unready for this reason if the condition holds.
+    pub fn unready_if(mut self, condition: bool, reason: &'static str) -> Report {
+        self.needs.extend(condition.then_some(Need::Unmet(reason)));
+        self
+    }
+
+    /// Adds a name and its value to the status.
+    pub fn detail(mut self, name: &'static str, value: impl Display) -> Report {
+        self.details.push((name, value.to_string()));
+        self
+    }
+
+    /// Adds a detail that is a list, such as of nodes.
+    pub fn list(self, name: &'static str, values: impl IntoIterator<Item: Display>) -> Report {
+        let values: Vec<_> = values.into_iter().map(|value| value.to_string()).collect();
+        self.detail(name, if values.is_empty() { "none".into() } else { values.join(" ") })
+    }
+}

@@ -1,0 +1,118 @@
+//! The client for programs without an async runtime.
+use std::time::Duration;
+
+use synod_protocol::NodeId;
+use tokio::{
+    runtime::Runtime,
+    time::{Instant, timeout},
+};
+use tonic::Response;
+
+use super::{CallError, Connections, OTHER_CLUSTER, Operation, Outcome, TRY, once};
+use crate::{
+    Config, Error,
+    error::reason,
+    proto::{self, admin_client::AdminClient, kv_client::KvClient},
+};
+
+/// A client that blocks.
+pub struct Client {
+    connections: Connections,
+    runtime: Runtime,
+}
+
+impl Client {
+    /// # Errors
+    /// The cluster has certificates, and the client's cannot be used.
+    pub fn new(config: &Config) -> Result<Client, Error> {
+        Client::to(config, None)
+    }
+
+    /// A client that makes its calls at this node alone. A follower forwards them to the leader.
+    ///
+    /// # Errors
+    /// The config has no such node, or the client's certificate cannot be used.
+    pub fn at(config: &Config, node: NodeId) -> Result<Client, Error> {
+        Client::to(config, Some(node))
+    }
+
+    fn to(config: &Config, only: Option<NodeId>) -> Result<Client, Error> {
+        let runtime = crate::runtime()?;
+        let connections = runtime.block_on(async { Connections::to(config, only) })?;
+        Ok(Client { connections, runtime })
+    }
+
+    /// # Errors
+    /// The call was refused, or not answered within `patience`.
+    pub fn call(&mut self, operation: &Operation, patience: Duration) -> Result<Outcome, CallError> {
+        self.runtime.block_on(async {
+            let deadline = Instant::now() + patience;
+            let attempt = |channel, session| once(channel, Some(session), operation.clone());
+            self.connections.call_in_new_session(deadline, operation.may_write(), attempt).await
+        })
+    }
+
+    /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of this one.
+    ///
+    /// # Errors
+    /// The call was refused, or not answered within `patience`.
+    pub fn list(
+        &mut self,
+        prefix: &str,
+        after: Option<&str>,
+        patience: Duration,
+    ) -> Result<proto::ListResponse, CallError> {
+        self.runtime.block_on(async {
+            let deadline = Instant::now() + patience;
+            let list = |channel, session| async move {
+                let request = proto::ListRequest {
+                    prefix: prefix.into(),
+                    after: after.map(Into::into),
+                    limit: 0,
+                    session: Some(session),
+                };
+                Ok(KvClient::new(channel).list(request).await?.into_inner())
+            };
+            self.connections.call_in_new_session(deadline, false, list).await
+        })
+    }
+
+    /// Asks all nodes at once. Node 1 comes first.
+    pub fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
+        self.runtime.block_on(self.connections.statuses())
+    }
+
+    /// Asks one node for its role and details. `None`: it does not answer, or is of an earlier release.
+    pub fn describe(&self, id: NodeId) -> Option<proto::Description> {
+        let place =
+            Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len())?;
+        let mut admin = AdminClient::new(self.connections.channel(place, None));
+        let answer =
+            self.runtime.block_on(async { timeout(TRY, admin.describe(proto::StatusRequest {})).await });
+        Some(answer.ok()?.ok()?.into_inner())
+    }
+
+    /// Lets this client's changes of members through even if they leave no live majority.
+    pub fn forced(mut self) -> Client {
+        self.connections.named.forces = true;
+        self
+    }
+
+    /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another cluster.
+    pub fn is_of_another_cluster(why: &str) -> bool {
+        why.starts_with(OTHER_CLUSTER)
+    }
+
+    /// Has one node write a snapshot.
+    ///
+    /// # Errors
+    /// It is not reached, or cannot write one.
+    pub fn snapshot(&self, id: NodeId) -> Result<proto::SnapshotResponse, String> {
+        let place = Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len());
+        let channel = self.connections.channel(place.ok_or("the config has no such node")?, None);
+        let written = self
+            .runtime
+            .block_on(async { AdminClient::new(channel).snapshot(proto::SnapshotRequest {}).await });
+        written.map(Response::into_inner).map_err(|status| reason(&status))
+    }
+}

@@ -1,0 +1,90 @@
+//! Ties a node's monotonic clock to the wall clock of its machine, and compares it with the clocks of the peers.
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use synod_protocol::{NodeId, Time};
+
+use crate::warn;
+
+/// The answer to a peer's report has this node's clock in this metadata, in nanoseconds since 1970.
+pub(super) const CLOCK: &str = "synod-clock";
+/// An algorithm without a bound on clocks gets a warning from this offset on, because logs and spans no longer line up.
+const NOTICEABLE: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Copy)]
+pub(super) struct Clock {
+    /// The algorithm assumes that no clock is further than this from the true time.
+    pub(super) bound: Option<Duration>,
+    pub(super) booted: Instant,
+    /// The wall clock's reading at that moment.
+    pub(super) at_boot: Time,
+}
+
+fn wall() -> Time {
+    Time::ZERO.after(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+impl Clock {
+    /// The thread may be preempted between its readings of the two clocks, so this takes the closest of a few pairs.
+    pub(super) fn start(bound: Option<Duration>) -> Clock {
+        let pair = || {
+            let (moment, wall) = (Instant::now(), wall());
+            (moment.elapsed(), moment, wall)
+        };
+        let (_, booted, at_boot) = (0..4).map(|_| pair()).fold(pair(), Ord::min);
+        Clock { bound, booted, at_boot }
+    }
+
+    /// An algorithm with a bound never sees a step of the wall clock, so the comparison must not see one either.
+    pub(super) fn read(&self) -> u64 {
+        self.bound.map_or_else(wall, |_| self.at_boot.after(self.booted.elapsed())).0
+    }
+
+    /// How often the clocks are compared.
+    pub(super) fn interval(&self) -> Duration {
+        Duration::from_secs(if self.bound.is_some() { 1 } else { 10 })
+    }
+
+    /// Returns by how many seconds a peer's clock is certainly ahead, if it was read between `before` and now.
+    pub(super) fn offset(&self, before: u64, theirs: u64) -> f64 {
+        (i128::from(theirs) - i128::from(theirs.clamp(before, self.read().max(before)))) as f64 / 1e9
+    }
+
+    /// Says why the node must not serve. Two clocks within the bound differ by at most twice the bound. Of two that differ by more,
+    /// either may be wrong, so the node goes with the majority of those that it has compared.
+    pub(super) fn fault(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
+        let limit = self.bound.map_or(NOTICEABLE, |bound| 2 * bound);
+        let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));
+        let (far, near): (Vec<_>, Vec<_>) = compared.partition(|(_, it)| it.abs() > limit.as_secs_f64());
+        for (peer, offset) in &far {
+            let direction = if *offset > 0.0 { "ahead of" } else { "behind" };
+            warn(&format!("the clock of {peer} is {:.1} s {direction} this node's", offset.abs()));
+        }
+        match (near.len(), far.len()) {
+            _ if self.bound.is_none() || offsets.is_empty() => None,
+            (0, 0) => Some("it has not compared its clock with a peer's yet".into()),
+            (near, far) => (near < far).then(|| {
+                format!("its clock is more than {limit:?} from those of {far} of its peers; correct it, and restart the node")
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_with_a_bound_serves_only_if_most_clocks_agree_with_its_own() {
+        let clock = Clock::start(Some(Duration::from_millis(50)));
+        let serves = |clock: Clock, offsets: &[Option<f64>]| {
+            clock.fault(&offsets.iter().map(|it| (NodeId(2), *it)).collect::<Vec<_>>()).is_none()
+        };
+        let (near, far) = (Some(-0.09), Some(-0.11));
+        assert!(serves(clock, &[]) && serves(clock, &[near, None]) && serves(clock, &[near, far]));
+        assert!(!serves(clock, &[None]) && !serves(clock, &[far, None]) && !serves(clock, &[near, far, far]));
+        assert!(serves(Clock::start(None), &[Some(86_400.0)]));
+        let now = clock.read();
+        assert_eq!(clock.offset(now - 5_000_000_000, now - 4_000_000_000), 0.0, "a slow answer is no offset");
+        assert_eq!(clock.offset(now, now - 2_000_000_000), -2.0);
+    }
+}

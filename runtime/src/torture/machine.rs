@@ -1,0 +1,106 @@
+//! Faults of one node's machine. A file in the data folder turns each fault of the disk or the clock on, for a node under torture.
+use std::{
+    fs,
+    io::{self, Write},
+    net::TcpStream,
+    thread,
+    time::{Duration, Instant},
+};
+
+use nix::sys::signal::Signal;
+use tokio::time::sleep;
+
+use super::{
+    Fault,
+    mistakes::{FAILED, Operator, PATIENCE, POLL},
+};
+use crate::Error;
+
+/// The node has this long to notice a hung disk, which it does after five seconds.
+const NOTICE: Duration = Duration::from_secs(9);
+
+impl Operator<'_> {
+    /// Injects the fault into a cluster without other faults, and says what it was. The node may be down afterwards.
+    pub(super) async fn break_machine(&mut self, fault: Fault) -> Result<Option<String>, Error> {
+        let (id, member) = (self.id, &self.config.nodes[self.id.0 as usize - 1]);
+        let (switch, failed) = (member.data.join(fault.name()), Error::file(&member.data));
+        if !self.is_met().await {
+            return Ok(None);
+        }
+        if fault != Fault::HungDisk {
+            self.kill();
+        }
+        fs::write(&switch, "").map_err(&failed)?;
+        let what = match fault {
+            Fault::HungDisk => self.hang().await,
+            Fault::FullDisk => {
+                self.local.restart(id)?;
+                self.must_end(FAILED, "with a full disk").await;
+                let words = self.local.last_words(id);
+                self.report.missing.extend(
+                    (!words.contains("make room")).then(|| format!("{id} misreads a full disk: {words}")),
+                );
+                "was started with a full disk"
+            }
+            Fault::FullStderr => {
+                let (_unread, mut pipe) = io::pipe().map_err(&failed)?;
+                let stderr = pipe.try_clone().map_err(&failed)?;
+                thread::spawn(move || pipe.write_all(&vec![b'.'; 2 << 20]));
+                self.local.restart_in(id, None, None, Some(stderr.into()))?;
+                self.must_go_on("with a full stderr").await;
+                "was started with a full stderr"
+            }
+            Fault::FewFiles => {
+                let max_files = 200 + 4 * self.config.nodes.len();
+                self.local.restart_in(id, None, Some(max_files), None)?;
+                self.is_met().await;
+                let address = member.address.clone();
+                let leak = move || {
+                    (0..max_files + 50).filter_map(|_| TcpStream::connect(&address).ok()).collect::<Vec<_>>()
+                };
+                let _leaked = tokio::task::spawn_blocking(leak).await;
+                self.must_go_on("with more connections than it may open files").await;
+                "got more connections than it may open files"
+            }
+            _ => {
+                self.local.restart(id)?;
+                self.must_go_on("with a wrong clock").await;
+                "was started with its clock a day ahead"
+            }
+        };
+        // The nemesis starts the node again, on a sound machine.
+        if fault != Fault::HungDisk && self.local.pid(id).is_some() {
+            self.kill();
+        }
+        fs::remove_file(&switch).map_err(failed)?;
+        Ok(Some(format!("{id} {what}")))
+    }
+
+    /// A node that writes nothing cannot notice. The others must be unready, and must end on SIGTERM while they hang.
+    async fn hang(&mut self) -> &'static str {
+        let began = Instant::now();
+        while began.elapsed() < NOTICE {
+            if self.status().await.is_some_and(|it| it.not_ready_because.contains("disk hangs")) {
+                self.local.signal(self.id, Signal::SIGTERM);
+                self.must_end(FAILED, "after SIGTERM, with a hung disk").await;
+                return "noticed that its disk hung, and was stopped";
+            }
+            sleep(POLL).await;
+        }
+        // A replica of a log writes whenever a client does.
+        if self.status().await.is_none_or(|it| it.voters.contains(&it.id) && it.commit_index.is_some()) {
+            self.report.missing.push(format!("{} does not report its hung disk", self.id));
+        }
+        "had a hung disk, and did not report it"
+    }
+
+    /// The node must answer, and must still do so two seconds later.
+    async fn must_go_on(&mut self, how: &str) {
+        let (began, mut answers) = (Instant::now(), 0);
+        while answers < 2 && began.elapsed() < PATIENCE {
+            answers += u32::from(self.status().await.is_some());
+            sleep(if answers == 1 { Duration::from_secs(2) } else { POLL }).await;
+        }
+        self.report.missing.extend((answers < 2).then(|| format!("{} does not answer {how}", self.id)));
+    }
+}
