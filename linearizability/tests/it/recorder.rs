@@ -44,7 +44,7 @@ fn a_refused_write_has_no_effect_and_no_answer_is_no_verdict() {
     assert!(explanation().starts_with("not checked"));
     recorder.call(Op::Write(2.into())).refused();
     recorder.call(Op::Read).returned(Output::Value(2.into()));
-    assert!(explanation().starts_with("not linearizable: operation 2: read"), "{}", explanation());
+    assert!(explanation().starts_with("not linearizable: operation 2: client 2: read → 2"));
     drop(recorder.call(Op::Get));
     assert_eq!(explanation(), "not checked: `get` needs a key: use `call_on`");
 }
