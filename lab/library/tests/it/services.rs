@@ -46,7 +46,7 @@ impl Service for Adder {
         match *bug {
             "refuses" => io.redirect(call, None),
             "answers a retry" | "refuses once" if is_new => io.redirect(call, None),
-            "starts late" if io.elapsed().as_secs() < 30 => {}
+            "starts late" if io.elapsed().as_secs() < 55 => {}
             "replies in words" => io.reply(call, &"done"),
             _ => io.reply(call, &sums[&call]),
         }
