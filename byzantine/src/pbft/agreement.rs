@@ -189,6 +189,7 @@ impl<S: StateMachine> Replica<S> {
         {
             out.note(Event::Prepared { view, seq, digest });
             self.disk.write(Record::Prepared(certificate), out);
+            self.forget_votes(prepare);
             self.cast(commit, out);
         }
         if !is_committed && let Some(certificate) = self.certificate(commit) {
@@ -200,6 +201,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn commit(&mut self, decided: Certified<S>, out: &mut Out<S>) {
         let Vote { view, seq, digest, .. } = decided.certificate.vote;
         out.note(Event::Committed { view, seq, digest });
+        self.forget_votes(decided.certificate.vote);
         self.disk.write(Record::Committed(decided), out);
     }
 

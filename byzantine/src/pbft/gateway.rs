@@ -25,6 +25,8 @@ pub struct Gateway<S: StateMachine> {
     open: BTreeMap<ClientId, Call<S>>,
     /// The calls that are not signed yet.
     held: BTreeMap<ClientId, (Caller, Request<S>)>,
+    /// The last signature served several calls. Their clients are answered together, and will call again together.
+    had_group: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -38,7 +40,7 @@ struct Call<S: StateMachine> {
 
 impl<S: StateMachine> Gateway<S> {
     pub(super) fn new(config: Config) -> Self {
-        Gateway { config, view: 0, open: BTreeMap::new(), held: BTreeMap::new() }
+        Gateway { config, view: 0, open: BTreeMap::new(), held: BTreeMap::new(), had_group: false }
     }
 
     /// Submits a call. A busy gateway holds it for a moment, so that one signature serves several calls.
@@ -52,7 +54,8 @@ impl<S: StateMachine> Gateway<S> {
         if self.held.get(&client).is_none_or(|(held, _)| held.number < number) {
             self.held.insert(client, (caller, Request { client, number, command: command.clone() }));
         }
-        if self.open.len() < out.threshold("busy_calls", BUSY_CALLS) || self.held.len() == MAX_GROUP {
+        let is_busy = self.had_group || self.open.len() >= out.threshold("busy_calls", BUSY_CALLS);
+        if !is_busy || self.held.len() == MAX_GROUP {
             self.submit(out);
         } else if is_first {
             out.set_timer(Timer::Status, HOLD..HOLD * 5 / 4);
@@ -64,6 +67,7 @@ impl<S: StateMachine> Gateway<S> {
     /// If a client's last call is still unanswered, all replicas get the new one. Otherwise the backups would never hear of a client
     /// whose deadline is shorter than `retransmit`.
     pub(super) fn submit(&mut self, out: &mut Out<S>) {
+        self.had_group = if self.held.is_empty() { self.had_group } else { self.held.len() > 1 };
         let (callers, requests): (Vec<_>, _) = mem::take(&mut self.held).into_values().unzip();
         for (caller, request) in callers.into_iter().zip(Signed::together(&self.config, requests, out)) {
             let client = caller.client;

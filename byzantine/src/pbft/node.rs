@@ -45,7 +45,7 @@ impl<S: StateMachine> Node for Pbft<S> {
     type View = View;
 
     const THRESHOLDS: &'static [(&'static str, usize)] =
-        &[("batch_bytes", 700), ("waiting_requests", 3), ("pieces_per_fetch", 4), ("busy_calls", 0)];
+        &[("batch_bytes", 700), ("waiting_requests", 3), ("pieces_per_fetch", 4), ("busy_calls", 1)];
 
     fn boot(id: NodeId, config: &Config, disk: Disk<S>, out: &mut Out<S>) -> Self {
         match config.is_replica(id) {

@@ -164,6 +164,12 @@ impl<S: StateMachine> Replica<S> {
         self.votes.insert((vote.body.seq, vote.body.phase, vote.signer), vote);
     }
 
+    /// Drops the votes of the others once their certificate is stored. Votes for a later view stay.
+    pub(super) fn forget_votes(&mut self, Vote { phase, view, seq, .. }: Vote) {
+        let cast = (seq, phase, NodeId(0))..=(seq, phase, NodeId(u32::MAX));
+        self.votes.extract_if(cast, |_, it| it.signer != self.id && it.body.view <= view).for_each(drop);
+    }
+
     /// Signs a vote and counts it. The record that it rests on must be written before it is sent.
     pub(super) fn sign(&mut self, vote: Vote, out: &mut Out<S>) -> Signed<Vote> {
         let signed = Signed::new(self.id, vote, out);

@@ -1,10 +1,10 @@
 //! The traces in Jaeger. They show the phases of a batch and a view change as the primary sees them.
 use std::collections::BTreeMap;
 
-use synod_byzantine::pbft::{Batch, Event, Message, Phase, Record, Timer, View};
+use synod_byzantine::pbft::{Batch, Event, Invalid, Message, Phase, Record, Timer, View};
 use synod_kv::{Command, Store};
 use synod_protocol::{Effect, Input, NodeId, Note, Place, Step, Time, What};
-use synod_telemetry::{Milestone, Narrator, Round, Story};
+use synod_telemetry::{Milestone, Narrator, Round, Story, Verdict};
 
 use super::PbftNode;
 
@@ -214,6 +214,16 @@ impl Narrator<PbftNode> for PbftNarrator {
 
     fn describe(&self, event: &Event) -> Note {
         event.describe()
+    }
+
+    /// The reasons in the notes are too long for a row.
+    fn verdict(&mut self, _: NodeId, event: &Event) -> Option<Verdict> {
+        let Event::Ignored { why, .. } = event else { return Verdict::of(event.describe()) };
+        Some(Verdict::no(match why {
+            Invalid::FutureView | Invalid::OutsideWindow => "is behind",
+            Invalid::Equivocation => "has another batch",
+            _ => "finds it invalid",
+        }))
     }
 
     fn request_title(&self, command: &Command) -> String {

@@ -6,15 +6,21 @@ use super::*;
 #[test]
 fn a_busy_gateway_signs_once_for_a_group_and_each_request_is_valid_only_with_its_own_proof() {
     let mut busy = Cluster::with(Config { batch: 64, in_flight: 1, ..Config::new(4) }, 5, |_| Ok(()));
-    let callers: Vec<_> = (1..=64).map(|client| busy.call(5, client, 1, 7)).collect();
-    busy.fire(5, Timer::Status);
     let request =
         |message: &Message<Digits>| if let Message::Request(it) = message { it.clone() } else { panic!() };
-    let requests: Vec<_> = busy.network.iter().map(|it| request(&it.message)).collect();
-    // The first eight calls are signed alone, and the others in groups of 32 and 24.
-    assert_eq!(requests.iter().map(|it| it.signature.split().0).collect::<BTreeSet<_>>().len(), 10);
-    busy.deliver();
-    assert!(callers.iter().all(|caller| busy.answers_to(*caller).len() == 1));
+    let mut requests = Vec::new();
+    // Only the first eight calls are signed alone.
+    for (number, signatures) in [(1, 10), (2, 2)] {
+        let callers: Vec<_> = (1..=64).map(|client| busy.call(5, client, number, 7)).collect();
+        busy.fire(5, Timer::Status);
+        requests = busy.network.iter().map(|it| request(&it.message)).collect();
+        assert_eq!(
+            requests.iter().map(|it| it.signature.split().0).collect::<BTreeSet<_>>().len(),
+            signatures
+        );
+        busy.deliver();
+        assert!(callers.iter().all(|caller| busy.answers_to(*caller).len() == 1));
+    }
 
     let (own, (root, proof)) = (&requests[9], requests[9].signature.split());
     let longer = root.with_proof([proof.unwrap(), &[0]].concat());
@@ -23,7 +29,7 @@ fn a_busy_gateway_signs_once_for_a_group_and_each_request_is_valid_only_with_its
         assert_eq!(refusal(&mut cluster(), forged), Some(Invalid::Signature));
     }
     let mut idle = Cluster::with(Config { batch: 64, ..Config::new(4) }, 5, |_| Ok(()));
-    for request in &requests[8..40] {
+    for request in &requests[..32] {
         let stored = serde_json::to_string(request).unwrap();
         idle.hand(5, 1, Message::Request(serde_json::from_str(&stored).unwrap()));
     }

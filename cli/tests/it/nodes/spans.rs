@@ -341,6 +341,7 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
     );
 }
 
+#[cfg(feature = "algorithms")]
 #[test]
 fn a_put_of_pbft_has_three_phases_and_a_view_change_has_its_votes() {
     let (collector, folder) = (Collector::start(), folder("spans-pbft"));
