@@ -102,7 +102,7 @@ pub(super) fn serve(
         .http2_keepalive_interval(Some(5 * PING_TIMEOUT))
         .http2_keepalive_timeout(Some(5 * PING_TIMEOUT))
         // An overloaded node's clients cancel many calls, which HTTP/2 would take for an attack.
-        .http2_max_pending_accept_reset_streams(Some(4 * STREAMS_PER_CONNECTION as usize))
+        .http2_max_pending_accept_reset_streams(Some(16 * STREAMS_PER_CONNECTION as usize))
         .layer(super::services::Codes((), measured))
         .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MOST_ENVELOPE_BYTES))
