@@ -62,6 +62,12 @@ fn authority(folder: &Path, cluster: &str) -> Result<Issuer<'static, KeyPair>, E
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     let path = folder.join("ca.key");
     if !folder.join("ca.pem").exists() {
+        if path.exists() {
+            return Err(Error::Setup(format!(
+                "{} has no ca.pem beside it; bring that file back, or move the folder away for a new authority",
+                path.display()
+            )));
+        }
         let key = KeyPair::generate().map_err(unmade)?;
         save(folder, "ca", &params.self_signed(&key).map_err(unmade)?.pem(), &key)?;
     }

@@ -9,7 +9,10 @@
 use std::{
     hash::{BuildHasher, RandomState},
     path::PathBuf,
-    sync::{Arc, Mutex, atomic::AtomicU64},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, AtomicU64},
+    },
     time::{Duration, SystemTime},
 };
 
@@ -91,6 +94,8 @@ struct Facts {
     places: Arc<Places>,
     /// How many calls found the queue from the clients full.
     queue_overflows: AtomicU64,
+    /// A write has waited for the disk for half a second.
+    is_disk_slow: AtomicBool,
     id: NodeId,
     algorithm: String,
     node_config: Json,
@@ -203,6 +208,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         latest: latest.clone(),
         places: Places::new(places::MOST_CLIENTS, config.nodes.len() - 1),
         queue_overflows: 0.into(),
+        is_disk_slow: false.into(),
         id,
         algorithm,
         node_config,

@@ -50,21 +50,28 @@ impl Clock {
     }
 
     /// Says why the node must not serve. Two clocks within the bound differ by at most twice the bound. Of two that differ by more,
-    /// either may be wrong, so the node goes with the majority of those that it has compared.
+    /// either may be wrong, so the node goes with the majority, and first waits for half of the cluster.
+    ///
+    /// A peer of an earlier release shows no clock, and has the offset NaN. It ends the wait, but agrees with nobody.
     pub(super) fn fault(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
         let limit = self.bound.map_or(NOTICEABLE, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));
-        let (far, near): (Vec<_>, Vec<_>) = compared.partition(|(_, it)| it.abs() > limit.as_secs_f64());
+        let near = compared.clone().filter(|(_, it)| it.abs() <= limit.as_secs_f64()).count();
+        let far: Vec<_> = compared.clone().filter(|(_, it)| it.abs() > limit.as_secs_f64()).collect();
         for (peer, offset) in &far {
             let direction = if *offset > 0.0 { "ahead of" } else { "behind" };
             warn(&format!("the clock of {peer} is {:.1} s {direction} this node's", offset.abs()));
         }
-        match (near.len(), far.len()) {
-            _ if self.bound.is_none() || offsets.is_empty() => None,
-            (0, 0) => Some("it has not compared its clock with a peer's yet".into()),
-            (near, far) => (near < far).then(|| {
-                format!("its clock is more than {limit:?} from those of {far} of its peers; correct it, and restart the node")
-            }),
+        let (far, needed) = (far.len(), (offsets.len() / 2).max(1));
+        if self.bound.is_none() || offsets.is_empty() {
+            None
+        } else if near < far {
+            Some(format!(
+                "its clock is more than {limit:?} from those of {far} of its peers; correct it, and restart the node"
+            ))
+        } else {
+            (compared.count() - far < needed)
+                .then(|| format!("it has to compare its clock with those of {needed} peers first"))
         }
     }
 }
@@ -82,6 +89,8 @@ mod tests {
         let (near, far) = (Some(-0.09), Some(-0.11));
         assert!(serves(clock, &[]) && serves(clock, &[near, None]) && serves(clock, &[near, far]));
         assert!(!serves(clock, &[None]) && !serves(clock, &[far, None]) && !serves(clock, &[near, far, far]));
+        assert!(!serves(clock, &[near, None, None, None]), "two of five may share an error");
+        assert!(serves(clock, &[Some(f64::NAN), None]) && !serves(clock, &[Some(f64::NAN), far]));
         assert!(serves(Clock::start(None), &[Some(86_400.0)]));
         let now = clock.read();
         assert_eq!(clock.offset(now - 5_000_000_000, now - 4_000_000_000), 0.0, "a slow answer is no offset");

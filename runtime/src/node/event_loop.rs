@@ -1,6 +1,6 @@
 //! The loop that hands the node its inputs, and its records to the disk.
 use std::{
-    sync::Arc,
+    sync::{Arc, atomic::Ordering::Relaxed},
     time::{Duration, Instant},
 };
 
@@ -179,6 +179,7 @@ impl EventLoop {
                     self.outputs.calls.expire(Instant::now());
                     let waits = [self.disk.unsynced_bytes > 0, self.known.is_writing()];
                     self.stalled = [0, 1].map(|at| if waits[at] { self.stalled[at].saturating_add(1) } else { 0 });
+                    self.facts.is_disk_slow.store(self.stalled[0] >= HUNG / 10, Relaxed);
                     let leads = self.machine.status().leads;
                     if std::mem::replace(&mut has_led, leads) != leads {
                         tracing::info!("{} {}", self.facts.id, if leads { "leads" } else { "leads no more" });
@@ -232,7 +233,11 @@ impl EventLoop {
         {
             tracing::info!("{line}");
         }
-        self.outputs.peers.note_standing(self.readiness.standing, self.paused.is_some());
+        self.outputs.peers.note_standing(
+            self.readiness.standing,
+            self.paused.is_some(),
+            self.last_report.store_bytes.unwrap_or(0),
+        );
     }
 
     pub(super) fn now(&self) -> Time {
@@ -322,6 +327,14 @@ impl EventLoop {
         } else {
             self.report().store_bytes
         };
+        // The master of a chain has no store, and passes writes on to the servers.
+        let bytes = bytes.map(|own| {
+            if own == 0 && self.last_report.leader.is_none() {
+                self.outputs.peers.largest_store()
+            } else {
+                own
+            }
+        });
         let is_full = |bytes: &u64| bytes + request.len() as u64 > limit;
         match bytes.filter(is_full).filter(|_| serde_json::from_str(request).is_ok_and(|it| store::may_grow(&it))) {
             Some(bytes) => Err(Reason::StoreLimit.status(

@@ -1,5 +1,5 @@
 //! The streams from the other nodes: who may open one, and which envelopes count.
-use std::sync::Arc;
+use std::sync::{Arc, atomic::Ordering::Relaxed};
 
 use prost::Message;
 use synod_protocol::NodeId;
@@ -21,6 +21,7 @@ use crate::{
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const REPORTS: &str = "synod-reports";
+pub(super) const STORE_BYTES: &str = "synod-store-bytes";
 pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MOST_ENVELOPE_BYTES: usize = 64 << 20;
 
@@ -97,7 +98,7 @@ impl Progress for Service {
         let from = self.admit(&request).await?.from;
         self.known.note_records(from, records);
         if let Some(link) = &self.wakers[from as usize - 1] {
-            link.hear(standing, request.metadata().contains_key(PAUSED));
+            link.hear(standing, request.metadata());
         }
         let mut response = Response::new(Nothing {});
         response.metadata_mut().insert(CLOCK, self.facts.clock.read().into());
@@ -119,10 +120,18 @@ impl Peer for Service {
         let refused =
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
         let hello = self.admit(&request).await.inspect_err(refused)?;
+        let is_probe = metadata(&request, ORIGIN).is_some_and(|origin: Origin| origin.is_probe);
+        // A leader asks by a probe whether it can rely on this node.
+        if is_probe && self.facts.is_disk_slow.load(Relaxed) {
+            return Err(Status::unavailable("this node waits for its disk"));
+        }
         if let Some(link) = &self.wakers[hello.from as usize - 1] {
             // No report follows a probe, so the last one has to stay.
-            if !metadata(&request, ORIGIN).is_some_and(|origin: Origin| origin.is_probe) {
-                link.hear(request.metadata().contains_key(REPORTS).then(Standing::default), false);
+            if !is_probe {
+                link.hear(
+                    request.metadata().contains_key(REPORTS).then(Standing::default),
+                    request.metadata(),
+                );
             }
             link.wake();
         }

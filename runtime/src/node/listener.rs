@@ -163,6 +163,7 @@ async fn accept(
             }
         };
         let ((place, mut closed), tls, connections) = (places.admit(), tls(), connections.clone());
+        let is_guest = !place.seat_client();
         tokio::spawn(async move {
             let handshake =
                 greet(socket, from.ip(), tls, place).instrument(debug_span!("accept", address = %from));
@@ -190,7 +191,9 @@ async fn accept(
             }
         });
         // A guest that was pushed out frees its descriptor only when its task runs.
-        tokio::task::yield_now().await;
+        if is_guest {
+            tokio::task::yield_now().await;
+        }
     }
 }
 

@@ -22,7 +22,7 @@ use tokio::{
 };
 use tonic::{
     Code, Request, Status,
-    metadata::MetadataValue,
+    metadata::{MetadataMap, MetadataValue},
     transport::{Channel, Endpoint},
 };
 use tracing::{Instrument, debug_span};
@@ -31,7 +31,7 @@ use super::{
     Facts,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN, PAUSED, REPORTS},
+    inbound::{HELLO, MOST_ENVELOPE_BYTES, ORIGIN, PAUSED, REPORTS, STORE_BYTES},
     members::FIXED,
     readiness::Reached,
     reload::Latest,
@@ -151,6 +151,8 @@ struct Standings {
     is_paused: bool,
     peer: Option<Standing>,
     is_peer_paused: bool,
+    store_bytes: u64,
+    peer_store_bytes: u64,
     /// By how many seconds the peer's clock was ahead when it was last compared.
     offset: Option<f64>,
 }
@@ -160,9 +162,11 @@ impl Link {
         self.standings.lock().expect("one thread has the lock")
     }
 
-    pub(super) fn hear(&self, standing: Option<Standing>, is_paused: bool) {
+    pub(super) fn hear(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let standings = &mut *self.standings();
-        (standings.peer, standings.is_peer_paused) = (standing, is_paused);
+        (standings.peer, standings.is_peer_paused) = (standing, metadata.contains_key(PAUSED));
+        standings.peer_store_bytes =
+            metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
 
     /// Ends the back-off: the peer has opened a stream of its own, so it is up.
@@ -216,10 +220,10 @@ impl Peers {
         self.links.iter().flatten().for_each(|(_, link)| link.synced.store(records, Relaxed));
     }
 
-    pub(super) fn note_standing(&self, standing: Standing, is_paused: bool) {
+    pub(super) fn note_standing(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
         for (_, link) in self.all() {
             let standings = &mut *link.standings();
-            (standings.own, standings.is_paused) = (standing, is_paused);
+            (standings.own, standings.is_paused, standings.store_bytes) = (standing, is_paused, store_bytes);
         }
     }
 
@@ -232,6 +236,11 @@ impl Peers {
         let reached =
             self.all().filter(|(_, link)| link.is_up.load(Relaxed) && !link.standings().is_peer_paused);
         reached.map(|(id, link)| (id, link.standings().peer)).collect()
+    }
+
+    pub(super) fn largest_store(&self) -> u64 {
+        let up = self.all().filter(|(_, link)| link.is_up.load(Relaxed));
+        up.map(|(_, link)| link.standings().peer_store_bytes).max().unwrap_or(0)
     }
 
     pub(super) fn offsets(&self) -> Vec<(NodeId, Option<f64>)> {
@@ -388,19 +397,20 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
 async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
     let (mut client, mut told, mut compared) = (ProgressClient::new(channel), None, Instant::now());
     loop {
-        let Standings { own, is_paused, .. } = *link.standings();
+        let Standings { own, is_paused, store_bytes, .. } = *link.standings();
         let news = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
-        if told.replace((news, is_paused)) != Some((news, is_paused))
+        if told.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
             || compared.elapsed() > link.clock.interval()
         {
             let (mut request, before) = (greeting.request(news), link.clock.read());
+            request.metadata_mut().insert(STORE_BYTES, store_bytes.into());
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
             }
             let Ok(answer) = client.report(request).await else { return };
-            // A peer of an earlier release shows no clock. It counts as agreeing, or a rolling upgrade could not begin.
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
-            link.standings().offset = Some(theirs.map_or(0.0, |theirs| link.clock.offset(before, theirs)));
+            link.standings().offset =
+                Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
             compared = Instant::now();
         }
         sleep(REPORT).await;

@@ -138,7 +138,7 @@ impl EventLoop {
             let metric =
                 gauge("synod_clock_offset_seconds", "By how much a peer's clock is certainly ahead.", 0);
             all.extend(
-                offset.map(|it| {
+                offset.filter(|it| !it.is_nan()).map(|it| {
                     labelled("peer", &peer.to_string(), Metric { value: Value::Gauge(it), ..metric })
                 }),
             );

@@ -44,7 +44,7 @@ enum Admin {
         json: bool,
     },
     /// Change the membership to exactly these voters, or add or remove members
-    #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+    #[command(subcommand_negates_reqs = true)]
     Members {
         #[command(subcommand)]
         change: Option<Change>,
@@ -73,7 +73,7 @@ enum Admin {
 
 #[derive(Debug, Subcommand)]
 enum Change {
-    /// Add voters, or promote learners
+    /// Make these nodes voters, and keep the other members
     Add {
         #[arg(value_parser = node_id, value_delimiter = ',', required = true)]
         nodes: Vec<u32>,
@@ -129,9 +129,15 @@ pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failur
         Admin::Recovery(_) => unreachable!("a restore may have no config, and has returned"),
         Admin::Status { json } => status(&config, json),
         Admin::Members { change, force, voters, learners } => {
+            if change.is_some() && voters.len() + learners.len() > 0 {
+                return Err(Failure::usage(anyhow!("write either all members, or `add` or `remove`")));
+            }
             let client = Client::new(&config)?;
             let (voters, learners) =
                 change.map_or(Ok((voters, learners)), |it| changed(&client, &it, reach.timeout))?;
+            eprintln!(
+                "changing to the voters {voters:?} and the learners {learners:?}; a new voter must be up, and catches up first"
+            );
             make(
                 if force { client.forced() } else { client },
                 &Operation::Members { voters, learners },

@@ -11,7 +11,7 @@ use anyhow::anyhow;
 use clap::Args;
 use synod_lab_core::{Entry, node_knobs};
 use synod_protocol::NodeId;
-use synod_runtime::{Config, Launch, Member, certs, signing};
+use synod_runtime::{Config, ConfigFile, Launch, Member, certs, signing};
 use synod_telemetry::live::{Exporter, Target};
 
 use super::{CONFIG, Watching, settings};
@@ -79,7 +79,9 @@ pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Con
     settings(entry, config, "the cluster cannot be made")?;
     let path = folder.join(CONFIG);
     // All nodes are started together, so waiting for all costs nothing.
-    let text = format!("begin_with_all = true\n{}", config.to_toml());
+    let limit = ConfigFile::read(&path).ok().and_then(|old| old.store_limit);
+    let limit = limit.map(|bytes| format!("store_limit = \"{bytes} B\"\n")).unwrap_or_default();
+    let text = format!("begin_with_all = true\n{limit}{}", config.to_toml());
     let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
     written.map_err(|error| Failure::environment(anyhow!("{}: {error}", path.display())))?;
     let config = Config::read(&path).map_err(Failure::usage)?;

@@ -28,6 +28,9 @@ impl Services {
         let is_up = |node: NodeId| node == id || answers.iter().any(|(peer, it)| *peer == node && it.is_ok());
         let down: Vec<_> = voters.iter().filter(|node| !is_up(**node)).map(NodeId::to_string).collect();
         if voters.len() - down.len() >= majority(voters.len()) {
+            if !down.is_empty() {
+                tracing::warn!("{id} takes a change of members, and does not reach {}", down.join(", "));
+            }
             return Ok(());
         }
         let why =

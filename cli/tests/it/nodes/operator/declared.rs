@@ -29,12 +29,12 @@ fn a_fixed_setting_must_be_that_of_the_data_folder_and_of_the_peers() {
     has(&nodes.is_refused(1, ""), "written with `read_quorum = 2`, and the config has `read_quorum = 1`");
     nodes.configure(3, "retry = \"1s..2s\"");
     nodes.start(&[1, 2], "");
-    nodes.says(2, "n2 is ready");
+    nodes.says(1, "n1 is ready");
     assert!(!nodes.running[&1].log().contains("has changed"));
 }
 
 impl Nodes {
-    /// Waits until the node's line, or a later line about it, has these words.
+    /// Waits until a line of the status about this node has these words.
     #[track_caller]
     pub(super) fn shows(&self, id: u16, words: &str) {
         let status = || stdout(&synod(&self.folder, "admin status"));
@@ -67,7 +67,7 @@ fn pbft_and_spanner_are_not_ready_without_a_quorum() {
 #[test]
 fn the_status_shows_shards_members_and_the_ring() {
     for (algorithm, count, settings, words) in [
-        ("sharded", 2, "group_sizes = [1, 1]\nshards = 3", "group 1; members n2; shards 0 1 2"),
+        ("sharded", 3, "group_sizes = [1, 2]\nshards = 3", "group 1; members n2 n3; shards 0 1 2"),
         ("swim", 2, "", "members n1 n2"),
         ("chord", 3, "", "; predecessor n"),
     ] {
@@ -95,4 +95,14 @@ fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
     nodes.kill(&[3]);
     nodes.start(&[3], "");
     nodes.prints(&format!("{} --timeout 60s", write(1)));
+}
+
+#[test]
+fn the_master_of_a_chain_keeps_to_the_store_limit() {
+    let mut nodes = Nodes::new("chain-limit", "chain", 3, super::CALM_CHAIN);
+    nodes.configure_other("cluster.toml", "name =", "store_limit = \"2KiB\"\nname =");
+    nodes.start(&[1, 2, 3], "");
+    nodes.put("a", &"v".repeat(1_500));
+    let put = || crate::stderr(&synod(&nodes.folder, &format!("kv put a {} --node 3", "w".repeat(1_500))));
+    until(put, || put().contains("could take it past 2048"));
 }

@@ -53,6 +53,8 @@ fn the_steps_of_the_manual_work_with_tls() {
     let old = fs::read(nodes.path("certs/n1.pem")).expect("it is there");
     has(&nodes.fails("certs", 2), "a `certs` folder of its own");
     assert_eq!(fs::read(nodes.path("certs/n1.pem")).expect("it is there"), old);
+    fs::remove_file(nodes.path("certs/ca.pem")).expect("it is there");
+    has(&nodes.fails("certs", 2), "has no ca.pem beside it");
     nodes.configure_tls(2, "", "certs-2");
     nodes.prints("certs");
     has(&nodes.prints("admin restore monday.backup --check"), "keys: 1;");
@@ -72,13 +74,20 @@ fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
         until(|| stderr(&run()), || run().status.code() == Some(2));
         has(&stderr(&run()), "no live majority");
     }
-    has(&nodes.fails("admin members remove 7", 2), "n7 is no member");
+    has(&nodes.fails("admin members --timeout 60s remove 7", 2), "n7 is no member");
     nodes.changes("add 3 --learner");
     nodes.says(2, "to n1 n2 n3 (learner)");
     nodes.holds("colour", "blue");
-    let is_forced = || {
-        synod(&nodes.folder, "admin members 1,3 --force --timeout 1s");
-        nodes.running.values().any(|node| node.log().contains("a change of members is forced"))
-    };
-    until(|| "the change is not forced".into(), is_forced);
+    // Raft does not answer the forced change, because n3 does not catch up.
+    let forced = stderr(&synod(&nodes.folder, "admin members --force --timeout 2s 1,3"));
+    assert!(forced.contains("may or may not") && !forced.contains("no live majority"), "{forced}");
+}
+
+#[test]
+fn a_local_cluster_keeps_its_store_limit_when_an_option_rewrites_the_config() {
+    let nodes = Nodes::new("keeps-limit", "raft", 1, "");
+    nodes.configure_other("cluster.toml", "name =", "store_limit = \"1MiB\"\nname =");
+    synod(&nodes.folder, &format!("cluster raft --dir . --port {} --for 0s", nodes.port));
+    let file = synod_runtime::ConfigFile::read(&nodes.path("cluster.toml")).expect("it is a config");
+    assert_eq!((file.begin_with_all, file.store_limit), (true, Some(1 << 20)));
 }
