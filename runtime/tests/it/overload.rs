@@ -82,9 +82,19 @@ impl Calls for Scripted {
         if !request.metadata().contains_key("grpc-timeout") {
             return Err(Status::invalid_argument("the try has no deadline"));
         }
-        let mut tries = self.tries.lock().expect("no thread panics");
-        tries.push((self.id, request.get_ref().session.unwrap_or_default().number));
-        (self.script)(tries.len()).map_or(Ok(Response::new(CallResponse { json: "1".into() })), Err)
+        let scripted = {
+            let mut tries = self.tries.lock().expect("no thread panics");
+            tries.push((self.id, request.get_ref().session.unwrap_or_default().number));
+            (self.script)(tries.len())
+        };
+        // CANCELLED in a script stands for an answer that a try of one second is too short for.
+        let is_slow = |status: &Status| status.code() == Code::Cancelled;
+        if scripted.as_ref().is_some_and(is_slow)
+            && request.metadata().get("grpc-timeout").is_some_and(|it| it == "1020000u")
+        {
+            std::future::pending::<()>().await;
+        }
+        scripted.filter(|it| !is_slow(it)).map_or(Ok(Response::new(CallResponse { json: "1".into() })), Err)
     }
 }
 
@@ -167,9 +177,7 @@ fn a_long_election_fails_no_call() {
 
 #[test]
 fn a_try_that_runs_out_of_time_gets_longer() {
-    let slow = |_| {
-        thread::sleep(Duration::from_millis(1_100));
-        None
-    };
-    assert_eq!(call_at(Some(NodeId(1)), "slow", 60, slow).0, Ok(Outcome::Json("1".into())));
+    let (result, tries) =
+        call_at(Some(NodeId(1)), "slow", 60, |_| Some(Status::cancelled("it needs two seconds")));
+    assert_eq!((result, tries.len() > 1), (Ok(Outcome::Json("1".into())), true));
 }
