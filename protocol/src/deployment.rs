@@ -1,4 +1,4 @@
-//! What an algorithm declares for real nodes: which settings may change, when a node is ready, and what its status shows.
+//! An algorithm uses these types to tell real nodes which settings may change, when a node is ready, and what its status shows.
 //!
 //! ```
 //! # use synod_protocol::{Node, NodeId, deployment::{Deployment, Report}, majority};

@@ -213,7 +213,7 @@ pub enum Task {
     Ends { title: String, how: &'static str, is_failure: bool },
 }
 
-/// A round in which one node waits for a quorum, although it has asked nobody: each replica of PBFT sends its vote by itself.
+/// A round in which one node waits for a quorum, without sending a request, as in PBFT, where each replica broadcasts its vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Round {

@@ -106,7 +106,7 @@ impl Client {
     /// Has one node write a snapshot.
     ///
     /// # Errors
-    /// It is not reached, or cannot write one.
+    /// The node is unreachable, or cannot write a snapshot.
     pub fn snapshot(&self, id: NodeId) -> Result<proto::SnapshotResponse, String> {
         let place = Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len());
         let channel = self.connections.channel(place.ok_or("the config has no such node")?, None);

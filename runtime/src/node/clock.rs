@@ -52,7 +52,7 @@ impl Clock {
     /// Says why the node must not serve. Two clocks within the bound differ by at most twice the bound. Of two that differ by more,
     /// either may be wrong, so the node goes with the majority, and first waits for half of the cluster.
     ///
-    /// A peer of an earlier release shows no clock, and has the offset NaN. It ends the wait, but agrees with nobody.
+    /// A peer of an earlier release reports no clock, and has the offset NaN. It counts towards the half, but has no vote on the offset.
     pub(super) fn fault(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
         let limit = self.bound.map_or(NOTICEABLE, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));

@@ -1,7 +1,7 @@
 //! The settings that a cluster must keep: its first members, and those that the algorithm declares as fixed.
 //!
-//! By default the first members are all nodes of the config. So a config with further nodes describes another cluster, whose quorums need
-//! not meet those of the first one. Each data folder keeps the settings, and peers compare them.
+//! By default the first members are all nodes of the config. A config with more nodes therefore describes a different cluster, and its
+//! quorums may not intersect those of the original. Each data folder keeps the settings, and peers compare them.
 use std::collections::{BTreeMap, BTreeSet};
 
 use ring::digest::{SHA256, digest};

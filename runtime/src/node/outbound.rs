@@ -153,7 +153,7 @@ struct Standings {
     is_peer_paused: bool,
     store_bytes: u64,
     peer_store_bytes: u64,
-    /// By how many seconds the peer's clock was ahead when it was last compared.
+    /// The peer's clock offset in seconds at the last comparison. It is positive if the peer is ahead.
     offset: Option<f64>,
 }
 

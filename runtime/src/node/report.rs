@@ -13,7 +13,7 @@ use crate::{
 
 /// Reads the report of an algorithm that declares none from the usual names in its view.
 fn from_view(view: &Json, node_config: &Json) -> Report {
-    // Of a ballot, the first number counts.
+    // A ballot is a round and a proposer, and only the round is reported.
     let number = |names: &[&str]| {
         let value = names.iter().find_map(|name| view.get(name))?;
         value.as_u64().or_else(|| value.get("round").or(value.get(0))?.as_u64())

@@ -46,7 +46,7 @@ pub struct World<N: Node, O> {
     /// The timers of nodes that count ticks, and flush their inputs a little later. Only the drawn schedules read this.
     #[doc(hidden)]
     pub tick_and_flush: Option<[N::Timer; 2]>,
-    /// Whether clients follow redirects in fair weather. It is off by default, so that stored failures end as they did.
+    /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored failures replay unchanged.
     #[doc(hidden)]
     pub follows_redirects: bool,
 }

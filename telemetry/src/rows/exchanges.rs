@@ -115,7 +115,7 @@ impl<'a> Recorded<'a> {
                 .rows
                 .extend(round.rows(*end).map(|(voter, said, at)| row(voter, said, at).about(round.what)));
             if round.votes.is_empty() {
-                // What the receivers send back belongs to the next round.
+                // The receivers' replies belong to the next round.
                 let elsewhere = self.shared.get(&self.span(*step).id).into_iter().flatten().copied();
                 let sent = self.exchanges(self.below(*step).chain(elsewhere), None).into_iter();
                 whole

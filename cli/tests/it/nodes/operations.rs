@@ -252,7 +252,7 @@ fn a_node_keeps_its_store_private_and_below_its_limit() {
 #[test]
 fn a_node_counts_the_lines_that_it_cannot_log_and_ends_with_goaway() {
     let cluster = Cluster::new("nodes-goaway", 1);
-    // Nobody reads the pipe, and `yes` fills it.
+    // The pipe has no active reader, and `yes` fills it.
     let script = "mkfifo log; exec 3<>log; yes >log 3>&- & RUST_LOG=synod_runtime=debug exec \"$0\" node raft --id 1 2>log";
     let mut node =
         super::Program::shell(script).arg(env!("CARGO_BIN_EXE_synod")).current_dir(&cluster.folder).start();
