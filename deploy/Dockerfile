@@ -2,10 +2,10 @@
 FROM rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --locked --profile nodes --package synod-cli --no-default-features --features raft,nodes
+RUN cargo build --locked --release --package synod-cli --no-default-features --features raft,nodes
 
 FROM debian:bookworm-slim
-COPY --from=build /source/target/nodes/synod /usr/local/bin/synod
+COPY --from=build /source/target/release/synod /usr/local/bin/synod
 # A new volume takes over the owner of the folder that it is mounted on.
 RUN install -d -o 1000 -g 1000 /data /certs /etc/synod
 USER 1000:1000

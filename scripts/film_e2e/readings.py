@@ -19,7 +19,7 @@ class Reading:
     # What makes the film, without the name of its file. `{folder}` takes whatever else is written.
     command: str
     check: Callable[[Browser], None]
-    # Only a program that was built with `--features spec` can make it.
+    # Only a program with the default feature `spec` can make it.
     needs_engine: bool = False
 
 

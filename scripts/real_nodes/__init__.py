@@ -24,14 +24,14 @@ class Failed(Exception):
     """A check does not hold."""
 
 
-def program(given: str | None, features: str = "raft,nodes") -> str:
-    """Builds the program as `cargo nodes` does, unless one is given."""
+def program(given: str | None) -> str:
+    """Builds the default release program, unless one is given."""
     if given:
         return str(Path(given).resolve())
-    build = f"cargo build --profile nodes --package synod-cli --no-default-features --features {features}"
+    build = "cargo build --release --package synod-cli"
     if subprocess.run(build.split(), cwd=ROOT, check=False).returncode != 0:
         raise Missing(f"`{build}` failed")
-    return str(TARGET / "nodes" / "synod")
+    return str(TARGET / "release" / "synod")
 
 
 def built_clients() -> str:
