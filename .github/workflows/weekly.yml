@@ -1,0 +1,29 @@
+# Runs CI with the checks that take hours: all labs, the large TLC models, all mutants, and the check of the public API.
+name: Weekly
+
+on:
+  schedule:
+    - cron: "17 3 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+
+jobs:
+  all:
+    # The image has what .ci/run needs, and libssl-dev for the feature `tls`.
+    runs-on: ubuntu-24.04
+    # GitHub allows no more.
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          # `cargo x api` compares with an earlier commit.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: rustup toolchain install --no-self-update
+      - run: cargo install --locked cargo-semver-checks@0.51.0
+      - run: .ci/run --all
