@@ -14,9 +14,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The program for Linux needs a glibc as new as that of its builder, so the images are the older ones.
-        os: [ubuntu-22.04, macos-15, windows-2022]
+        os: [ubuntu-24.04, macos-26, windows-2025]
+        include:
+          # The program for Linux needs a glibc as new as that of its builder. Debian 12 has an older one than the runner.
+          - os: ubuntu-24.04
+            container: rust:1.95-bookworm
     runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container || '' }}
     timeout-minutes: 120
     defaults:
       run:
@@ -26,16 +30,23 @@ jobs:
       - run: |
           git config --global core.symlinks true
           git config --global core.autocrlf false
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v5
+      # The runner's Python needs the runner's glibc, and the checkout belongs to the runner's user.
+      - if: matrix.container
+        run: |
+          apt-get update
+          apt-get install --yes python-is-python3 python3-venv
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: ${{ !matrix.container }}
+        uses: actions/setup-python@v7
         with:
           python-version: "3.11"
       - run: rustup toolchain install --no-self-update
       - run: python scripts/release
       - run: python scripts/release-e2e
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: synod-${{ runner.os }}-${{ runner.arch }}
           path: target/dist/

@@ -15,6 +15,6 @@ jobs:
     timeout-minutes: 90
     if: github.actor != 'github-classroom[bot]'
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false

@@ -49,10 +49,10 @@ pub(super) fn files(
 fn workflow(labs: &[Lab], open_in: Option<Language>) -> String {
     let mut text = include_str!("../../template/classroom.yml").to_owned();
     if open_in == Some(Language::Go) {
-        text += "      - uses: actions/setup-go@v5\n        with:\n          go-version: stable\n";
+        text += "      - uses: actions/setup-go@v7\n        with:\n          go-version: stable\n";
     }
     if open_in.is_some() {
-        text += "      - uses: actions/setup-python@v5\n        with:\n          python-version: \"3.12\"\n";
+        text += "      - uses: actions/setup-python@v7\n        with:\n          python-version: \"3.12\"\n";
         // Without the wheel, the other labs still get their points.
         text += "      - run: pip install -r requirements.txt && synod --version\n        continue-on-error: true\n";
     }
