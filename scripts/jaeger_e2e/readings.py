@@ -33,7 +33,7 @@ def election(server, printed):
     longest = server.trace(waited[1])
     require(longest.root.service == "clients", f"nobody waits in {longest.root}")
     show(longest)
-    lost = server.tagged("raft-n1 messages", "synod.lost", "true")
+    lost = server.tagged("raft-n1 messages", "synod.lost", True)
     require(lost, "no message of n1 has the tag of lost ones")
     return f"{len(told)} elections, the longest wait and {len(lost)} traces with lost messages of n1"
 

@@ -105,10 +105,10 @@ def election(server: Server, since: int, old: Node, new: Node) -> Trace:
 
 def put(server: Server, since: int) -> None:
     puts = server.tagged("clients", "synod.outcome", "done")
-    puts = [trace for trace in puts if trace["spans"][0]["startTime"] * 1000 > since]
+    puts = [spans for spans in puts if spans[0].start > since]
     require(len(puts) == 1, f"{len(puts)} calls were done")
-    require("a-secret" not in str(puts), "a span has the value that was put")
-    stored = [span for span in puts[0]["spans"] if span["operationName"] == "yes (append)"]
+    require("a-secret" not in str([span.raw for span in puts[0]]), "a span has the value that was put")
+    stored = [span for span in puts[0] if span.name == "yes (append)"]
     require(len(stored) >= 2, f"{len(stored)} followers are seen to store the put")
 
 

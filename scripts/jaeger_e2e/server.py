@@ -12,7 +12,7 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from .traces import require, traces
+from .traces import Span, Trace, require, spans_by_trace
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 # The same program. As a module it is part of 1.75.0, and has a placeholder instead of the page.
@@ -84,10 +84,10 @@ class Server:
         with urllib.request.urlopen(f"{self.url}/api/v3/{path}{asked}", timeout=60) as answer:
             return json.load(answer)
 
-    def traces(self, path, **query):
+    def traces(self, path: str, **query: str) -> list[list[Span]]:
         """Jaeger answers 404 if there are none."""
         try:
-            return traces(self.api(path, **query))
+            return spans_by_trace(self.api(path, **query))
         except urllib.error.HTTPError as error:
             if error.code == 404:
                 return []
@@ -96,19 +96,11 @@ class Server:
     def trace(self, number):
         found = self.traces(f"traces/{number}")
         require(len(found) == 1, f"Jaeger has no trace {number}")
-        return found[0]
+        return Trace(found[0])
 
     def search(self, service):
         """What the page's search lists for a service, newest first, and some more."""
-        now = datetime.datetime.now(datetime.UTC)
-        hour = datetime.timedelta(hours=1)
-        query = {
-            "query.service_name": service,
-            "query.start_time_min": (now - hour).isoformat(),
-            "query.start_time_max": (now + hour).isoformat(),
-            "query.num_traces": 1000,
-        }
-        return self.traces("traces", **query)
+        return [Trace(spans) for spans in self.listed(service)]
 
     def operations(self):
         """The names that each service has."""
@@ -120,19 +112,32 @@ class Server:
 
     def warnings(self, service):
         """What the page warns of in the traces of a service."""
-        found = self.listed(service)
-        return {warning for trace in found for span in trace["spans"] for warning in span.get("warnings") or []}
+        return {warning for spans in self.listed(service) for span in spans for warning in span.warnings}
 
-    def tagged(self, service, key, value):
+    def tagged(self, service: str, key: str, value: str | bool) -> list[list[Span]]:
         """What the page's search lists if one asks for a tag."""
-        return self.listed(service, tags=json.dumps({key: value}))
+        # Before 2.19, Jaeger ignores the attributes of a query, so the limit must cover all traces of the service.
+        found = self.listed(service, {key: value if isinstance(value, str) else json.dumps(value)}, limit=10_000)
+        return [
+            spans
+            for spans in found
+            if any(span.service == service and span.attributes.get(key) == value for span in spans)
+        ]
 
-    def listed(self, service, **wanted):
-        """As the page asks for it."""
-        hour, now = 3_600_000_000, int(time.time() * 1_000_000)
-        query = {"service": service, "start": now - hour, "end": now + hour, "limit": 1000, **wanted}
-        with urllib.request.urlopen(f"{self.url}/api/traces?{urllib.parse.urlencode(query)}", timeout=60) as answer:
-            return json.load(answer)["data"]
+    def listed(self, service: str, attributes: dict[str, str] | None = None, limit: int = 1000) -> list[list[Span]]:
+        """The spans of each recent trace of a service."""
+        now = datetime.datetime.now(datetime.UTC)
+        hour = datetime.timedelta(hours=1)
+        query = {"query.attributes": json.dumps(attributes)} if attributes else {}
+        # Jaeger 2.19 deprecates the second name of each parameter, and earlier versions know only that one.
+        for name, old_name, value in (
+            ("serviceName", "service_name", service),
+            ("startTimeMin", "start_time_min", (now - hour).isoformat()),
+            ("startTimeMax", "start_time_max", (now + hour).isoformat()),
+            ("searchDepth", "num_traces", str(limit)),
+        ):
+            query[f"query.{name}"] = query[f"query.{old_name}"] = value
+        return self.traces("traces", **query)
 
     def is_up(self):
         try:
