@@ -2,7 +2,7 @@
 //!
 //! No registry has Synod, and a path to a checkout holds on one machine only. So a project carries the crates that it needs, or names a
 //! Git repository. A [`Tree`] is the folder with the sources. Its [`Workspace`] resolves each [`Dependency`], and makes a [`Library`]: the
-//! files of the crates that these dependencies reach.
+//! files of the crates that these dependencies reach. A [`Revision`] says where others can fetch the same sources.
 //!
 //! Only Synod's own programs use this crate, and its items may change in any release.
 #![doc(hidden)]
@@ -13,13 +13,16 @@ use std::{
 
 mod tree;
 pub use tree::Tree;
+mod revision;
+pub use revision::Revision;
 mod workspace;
 pub use workspace::{Dependency, Origin, Workspace};
 mod needed;
+mod compiled;
 mod library;
 pub use library::Library;
 mod destination;
-pub use destination::{git_url, is_vacant, workspace_note};
+pub use destination::{git_url, is_vacant, without_credentials, workspace_note};
 
 pub type Result<T = ()> = std::result::Result<T, Error>;
 

@@ -19,12 +19,13 @@ use toml::Value;
 
 use crate::{
     Dependency, Error, Origin, Result, Workspace,
+    compiled::keep_compiled,
     needed::{Needed, needed},
     workspace::{line, table},
 };
 
 /// Contents by their paths, which have forward slashes.
-type Files = BTreeMap<String, Vec<u8>>;
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 /// These entries of a crate's folder are not copied. The manifest is generated, and the library builds without the others.
 const LEFT_OUT: [&str; 9] = [
@@ -38,6 +39,9 @@ const LEFT_OUT: [&str; 9] = [
     "target",
     "tests",
 ];
+
+/// The build script of this crate packs the specs of Synod's algorithms, if they are there.
+const SPECS: &str = "tla";
 
 /// The date of every file is in 2001. Zip files cannot hold one before 1980.
 const DATE: Duration = Duration::from_secs(1_000_000_000);
@@ -65,7 +69,9 @@ impl Library {
         edited: &BTreeMap<String, String>,
     ) -> Result<Library> {
         let mut files = Files::new();
-        for (folder, it) in needed(workspace, dependencies)? {
+        let crates = needed(workspace, dependencies)?;
+        let has_algorithms = crates.values().any(|it| it.has_feature("algorithms"));
+        for (folder, it) in crates {
             let mut own = Files::new();
             read(&workspace.root.join(&folder), "", &mut own)?;
             for (path, bytes) in &mut own {
@@ -73,6 +79,7 @@ impl Library {
                     *bytes = text.clone().into();
                 }
             }
+            keep_compiled(&mut own, folder != SPECS || has_algorithms);
             let manifest = manifest(workspace, &folder, &it, &own);
             own.insert("Cargo.toml".into(), manifest.into());
             files.extend(own.into_iter().map(|(path, bytes)| (format!("{folder}/{path}"), bytes)));

@@ -70,6 +70,10 @@ impl Needed {
         Ok(Needed { manifest, dependencies, asked: BTreeSet::new() })
     }
 
+    pub(crate) fn has_feature(&self, name: &str) -> bool {
+        self.asked.contains(name)
+    }
+
     /// Returns the dependencies that are turned on.
     pub(crate) fn dependencies(&self) -> impl Iterator<Item = &(String, Dependency)> {
         let features = self.manifest.get("features");

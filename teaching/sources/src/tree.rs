@@ -23,10 +23,7 @@ impl Tree {
     pub fn find(folder: Option<&Path>, needed: &str) -> Option<Tree> {
         match folder {
             Some(folder) => Tree::at(folder, needed, false),
-            None => {
-                let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-                Tree::of_program(&env::current_exe().unwrap_or_default(), &built_from, needed)
-            }
+            None => Tree::of_program(&env::current_exe().unwrap_or_default(), built_from(), needed),
         }
     }
 
@@ -44,6 +41,12 @@ impl Tree {
         let root = folder.canonicalize().ok().filter(|root| root.join(needed).exists())?;
         Some(Tree { root, is_installed })
     }
+}
+
+/// Returns the root of the checkout that this program was built from, which may be gone.
+pub(crate) fn built_from() -> &'static Path {
+    let own = Path::new(env!("CARGO_MANIFEST_DIR"));
+    own.ancestors().nth(2).unwrap_or(own)
 }
 
 #[cfg(test)]

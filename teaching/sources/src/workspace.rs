@@ -164,7 +164,7 @@ pub(crate) fn line(key: &str, value: &Value) -> String {
 }
 
 /// Joins two relative paths. The result is `None` if it leaves the root.
-fn joined(folder: &str, path: &str) -> Option<String> {
+pub(crate) fn joined(folder: &str, path: &str) -> Option<String> {
     let mut parts = Vec::new();
     for part in folder.split('/').chain(path.split('/')) {
         match part {
