@@ -154,6 +154,10 @@ fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Ve
             algorithms.join(", ")
         ));
     }
+    // The copy of the library in a project has none.
+    if models.is_empty() && args.specs.is_none() {
+        return Err("this program was built without Synod's specs; name a module by its file: My.tla".into());
+    }
     // The user names a folder of specs, or an algorithm, whose runs are checked against one module.
     let is_of = |model: &&Model| match &args.algorithm {
         Some(algorithm) if algorithms.contains(&&**algorithm) => model.algorithm() == algorithm,
