@@ -1,13 +1,28 @@
 //! `synod new`: what it writes, and what it refuses. The tests of the crate `synod` run the project itself.
-use std::{fs, path::Path};
+use std::{collections::BTreeSet, fs, path::Path};
 
 use synod_tests_child::Program;
 
 use crate::{
-    exits, fails, folder, has, has_all, own, prints, program, read_file, stderr, stdout, synod, write_file,
+    exits, fails, folder, has, has_all, names_in, own, prints, program, read_file, stderr, stdout, synod,
+    write_file,
 };
 
 const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+/// Runs a tool that must succeed, and returns its stdout.
+#[track_caller]
+fn tool(name: impl AsRef<Path>, folder: &Path, line: &str) -> String {
+    let output = Program::new(name.as_ref()).args(line.split_whitespace()).current_dir(folder).output();
+    assert!(output.status.success(), "{line}\n{}", stderr(&output));
+    stdout(&output)
+}
+
+fn cargo_tree(project: &Path, options: &str) -> String {
+    // With the checkout's versions, Cargo needs no network.
+    fs::copy(Path::new(CHECKOUT).join("Cargo.lock"), project.join("Cargo.lock")).expect("it is there");
+    tool(env!("CARGO"), project, &format!("tree --offline {options}"))
+}
 
 #[test]
 fn a_project_is_written_under_its_own_name() {
@@ -27,40 +42,125 @@ fn a_project_is_written_under_its_own_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
     let here = folder("new-moved");
-    for (line, has_raft) in [("new mine", false), ("new mine --algorithms", true)] {
+    for (line, has_raft) in [("new mine --copy", false), ("new mine --copy --algorithms", true)] {
         exits(&here, line, 0);
         let moved = here.canonicalize().expect("it is there").join(format!("moved with {has_raft}"));
         fs::rename(here.join("mine"), &moved).expect("it was written");
-        // With the checkout's versions, Cargo needs no network.
-        fs::copy(Path::new(CHECKOUT).join("Cargo.lock"), moved.join("Cargo.lock")).expect("it is there");
         let features = if has_raft { "synod/algorithms" } else { "synod/library" };
-        let mut cargo = Program::new(env!("CARGO"));
-        cargo.args(["tree", "--offline", "--prefix=none", "--features", features]);
-        let tree = cargo.current_dir(&moved).output();
-        assert!(tree.status.success(), "{}", stderr(&tree));
-        let tree = stdout(&tree);
+        let tree = cargo_tree(&moved, &format!("--prefix=none --features {features}"));
         let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("synod")).collect();
         assert!(ours.len() > 10 && ours.iter().all(|line| line.contains("moved with")), "{tree}");
-        for file in ["tla/raft/Raft.tla", "runtime/proto/synod.proto", "cli/verbs/template/tests/faults.rs"] {
+        for file in [
+            "tla/build.rs",
+            "film/README.md",
+            "runtime/proto/synod.proto",
+            "cli/verbs/template/tests/faults.rs",
+        ] {
             assert!(moved.join("synod").join(file).is_file(), "a feature needs {file}");
         }
-        assert_eq!(moved.join("synod/raft").exists(), has_raft);
-        assert!(!moved.join("synod/simulator/tests").exists());
+        for path in ["synod/raft", "synod/tla/raft/Raft.tla"] {
+            assert_eq!(moved.join(path).exists(), has_raft, "{path}");
+        }
+        assert_eq!(names_in(&moved.join("synod/simulator")), ["Cargo.toml", "src"]);
+        assert!(!moved.join("synod/simulator/src/store/tests.rs").exists());
+        assert!(!read_file(&moved, "synod/cli/verbs/src/verbs/new.rs").contains("#[test]"));
+    }
+}
+
+/// Returns the simulator and all that it is compiled from, each with its features.
+fn simulators_build(project: &Path, features: &str) -> BTreeSet<String> {
+    let tree = cargo_tree(
+        project,
+        &format!("--prefix=depth --no-dedupe --format=:{{p}}:{{f}} --features={features}"),
+    );
+    let lines = tree.lines().filter_map(|line| line.split_once(':'));
+    let crates = lines.map(|(depth, it)| (depth.parse::<u32>().expect("a depth"), it));
+    let mut rest = crates.skip_while(|(_, it)| !it.starts_with("synod-simulator "));
+    let simulator = rest.next().expect("every project has the simulator");
+    rest.take_while(|(depth, _)| *depth > simulator.0)
+        .chain([simulator])
+        .map(|(_, it)| it.to_owned())
+        .collect()
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_feature_of_a_project_compiles_the_simulator_again() {
+    let here = folder("new-features");
+    // Features only add up, so what holds for all of them holds for each.
+    for (name, flag, features) in [("a", "", "program,spec,synod/nodes"), ("b", "--library", "program")] {
+        exits(&here, &format!("new {name} --copy {flag}"), 0);
+        let [plain, full] = ["", features].map(|features| simulators_build(&here.join(name), features));
+        let changed: Vec<_> = plain.symmetric_difference(&full).collect();
+        assert!(changed.is_empty(), "the template must turn on what {features} does: {changed:#?}");
+    }
+}
+
+#[test]
+fn sources_that_a_public_repository_has_are_pinned_unless_a_copy_is_asked_for() {
+    let here = folder("new-pinned");
+    // The program prefers the sources beside it to the checkout, whose remotes no test can choose.
+    let (clone, installed) = (here.join("share/synod"), here.join("bin/synod.exe"));
+    for folder in ["bin", "share/synod/synod"] {
+        fs::create_dir_all(here.join(folder)).expect("a folder can be made");
+    }
+    fs::hard_link(env!("CARGO_BIN_EXE_synod"), &installed).expect("both are in the target folder");
+    write_file(&clone, "Cargo.toml", "[workspace.dependencies]\nsynod.path = 'synod'\n");
+    for file in ["synod/Cargo.toml", "LICENSE-APACHE", "LICENSE-MIT"] {
+        write_file(&clone, file, "");
+    }
+    let git = |line: &str| tool("git", &clone, &format!("--git-dir=.git --work-tree=. {line}"));
+    git("init");
+    git("-c user.name=a -c user.email=a@example.org -c commit.gpgsign=false commit --allow-empty -m first");
+    git("remote add origin https://example.org/synod");
+    git("update-ref refs/remotes/origin/main HEAD");
+    let pinned = format!("\", rev = \"{}\" }}\n", git("rev-parse HEAD").trim());
+    for (name, flags, is_pinned, is_copied) in [
+        ("a", "", true, false),
+        ("b", "--library --algorithms", true, false),
+        ("c", "--git https://example.org/synod.git", true, false),
+        ("d", "--git https://example.org/fork", false, false),
+        ("e", "--copy", false, true),
+        ("f", "--path share/synod", false, true),
+    ] {
+        tool(&installed, &here, &format!("new {name} {flags}"));
+        assert_eq!(read_file(&here.join(name), "Cargo.toml").contains(&pinned), is_pinned, "{flags}");
+        assert_eq!(here.join(name).join("synod").exists(), is_copied, "{flags}");
+    }
+}
+
+#[test]
+fn credentials_are_neither_written_nor_printed() {
+    for (given, written) in [
+        ("https://secret@example.org/a", "https://example.org/a"),
+        ("https://ann:secret@example.org/a?token=secret", "https://example.org/a"),
+        ("ssh://git:secret@example.org/a", "ssh://git@example.org/a"),
+    ] {
+        let here = folder("new-credentials");
+        let said = prints(&here, &format!("new a --git {given} --rev v1"), 0);
+        assert!(said.contains("without its credentials") && !said.contains("secret"), "{said}");
+        has(
+            &read_file(&here, "a/Cargo.toml"),
+            &format!("\nsynod = {{ git = \"{written}\", rev = \"v1\" }}\n"),
+        );
     }
 }
 
 #[test]
 fn a_project_for_an_existing_library_has_an_adapter_and_no_spec() {
     let here = folder("new-library");
-    exits(&here, "new my-tests --library", 0);
+    exits(&here, "new my-tests --library --copy", 0);
     let read = |file: &str| read_file(&here.join("my-tests"), file);
     assert!(read("src/lib.rs").contains("impl Library for Node"));
     assert!(read("tests/faults.rs").contains("my_tests::cluster()"), "{}", read("tests/faults.rs"));
     let manifest = read("Cargo.toml");
     has_all(&manifest, &["\"synod/library\"", "synod = { path = "]);
-    assert!(!here.join("my-tests/spec").exists());
+    for path in ["spec", "synod/tla", "synod/runtime/src"] {
+        assert!(!here.join("my-tests").join(path).exists(), "{path}");
+    }
 }
 
 #[test]
@@ -115,6 +215,8 @@ fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
         ("new synod", "try: synod new my-synod"),
         ("new x --git git@example.org:a/b.git", "write ssh://git@example.org/a/b.git"),
         ("new x --git ../synod", "for a folder, use --path"),
+        ("new x --rev v1", "--git <URL>"),
+        ("new x --rev v1 --copy", "cannot be used with"),
         ("new x --path mine", "--path mine: there is no checkout of Synod"),
     ] {
         fails(&here, line, 2, said);

@@ -6,16 +6,22 @@ use std::{
 
 use anstream::println;
 use anyhow::anyhow;
-use clap::Args;
+use clap::{Args, builder::NonEmptyStringValueParser};
 use synod_lab_core::again::word;
-use synod_teaching_sources::{Library, Origin, Tree, Workspace, git_url, is_vacant, workspace_note};
+use synod_teaching_sources::{git_url, is_vacant, workspace_note};
 
 use crate::{
     exit::{self, Exit},
     failure::Failure,
 };
 
+mod dependency;
+use dependency::Dependency;
+
 const EXAMPLES: &str = "\
+The project depends on this program's Git revision if a public https repository is known to have it.
+Otherwise it gets a copy of the library.
+
 Examples:
   synod new my-register                       a primary-backup register, with its tests
   synod new my-tests --library                an adapter that tests an existing library
@@ -33,9 +39,13 @@ pub(crate) struct NewArgs {
     #[arg(long)]
     pub library: bool,
 
-    /// Also copy Synod's own algorithms, for the feature `synod/algorithms`
+    /// In a copy, include Synod's own algorithms and their specs, for the feature `synod/algorithms`
     #[arg(long, conflicts_with = "git")]
     pub algorithms: bool,
+
+    /// Copy the library, even if a public repository has it
+    #[arg(long, conflicts_with = "git")]
+    pub copy: bool,
 
     /// Copy the library from this checkout of Synod [default: the sources that this program was installed with, or built from]
     #[arg(long, value_name = "DIR", conflicts_with = "git")]
@@ -44,6 +54,11 @@ pub(crate) struct NewArgs {
     /// Depend on Synod in this Git repository, and copy nothing
     #[arg(long, value_name = "URL", value_parser = git_url)]
     pub git: Option<String>,
+
+    /// Pin this commit or tag of that repository [default: this program's commit, if the repository is known to have it]
+    #[arg(long, value_name = "REV", requires = "git", conflicts_with_all = ["algorithms", "copy", "path"])]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    pub rev: Option<String>,
 }
 
 /// The project that `synod new register` writes. The tests of the crate `synod` compile and run these very files.
@@ -79,14 +94,6 @@ const EXCLUDE: &str = "exclude = [\"synod\"]\n";
 /// The folder of that copy.
 const COPY: &str = "synod";
 
-/// How a project gets Synod. No registry has it, and the path of a checkout would hold on this machine only.
-struct Dependency {
-    /// The line of the manifest.
-    line: String,
-    /// A project that names a repository has none.
-    copy: Option<Library>,
-}
-
 /// Writes the project, and says what to type next.
 ///
 /// # Errors
@@ -106,7 +113,7 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
             word(&better.display().to_string())
         )));
     }
-    let dependency = dependency(args)?;
+    let dependency = Dependency::choose(args)?;
     let files = if args.library { LIBRARY_FILES } else { FILES };
     write(files, folder, &name, &dependency).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => Failure::usage(anyhow!(
@@ -118,12 +125,7 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
     if let Some(note) = workspace_note(folder) {
         println!("{note}");
     }
-    if dependency.copy.is_some() {
-        println!(
-            "{}: a copy of Synod's library; commit it with the project",
-            word(&folder.join(COPY).display().to_string())
-        );
-    }
+    println!("{}", dependency.note);
     if args.library {
         println!(
             "\
@@ -152,35 +154,6 @@ The first build takes some minutes.",
         word(&folder.display().to_string())
     );
     Ok(Exit::Holds)
-}
-
-fn dependency(args: &NewArgs) -> Result<Dependency, Failure> {
-    if let Some(url) = &args.git {
-        // JSON and TOML quote alike.
-        let line = format!("synod = {{ git = {} }}", serde_json::Value::from(&**url));
-        return Ok(Dependency { line, copy: None });
-    }
-    let tree = Tree::find(args.path.as_deref(), "synod/Cargo.toml");
-    // The copy in another project has that file too, and no workspace.
-    let tree = tree.filter(|tree| tree.root.join("Cargo.toml").is_file()).ok_or_else(|| {
-        Failure::usage(match &args.path {
-            Some(path) => anyhow!(
-                "--path {}: there is no checkout of Synod; name a clone, or share/synod of a release",
-                path.display()
-            ),
-            None => anyhow!("{}; say where the library is: --path DIR or --git URL", Tree::MISSING),
-        })
-    })?;
-    let copied = || -> synod_teaching_sources::Result<Dependency> {
-        let workspace = Workspace::read(&tree.root)?;
-        let synod = workspace.inherited("synod")?;
-        let line = synod.line(Origin::Copy(&format!("{COPY}/"))).trim_end().to_owned();
-        // The project may turn on any feature later. Few projects need the algorithms, which are half of the crates.
-        let mut features = workspace.features(&synod)?;
-        features.retain(|feature| args.algorithms || feature != "algorithms");
-        Ok(Dependency { line, copy: Some(Library::of(&workspace, &[synod.with_features(features)])?) })
-    };
-    copied().map_err(Failure::environment)
 }
 
 /// Writes all files or none. The folder must not exist, or be empty.
