@@ -1,6 +1,6 @@
 //! Measures the time to encode a span of a real node: with the direct writer that nodes use, and through the SDK's `SpanData`.
 //!
-//! `cargo run --profile nodes -p synod-telemetry --features nodes --example span_cost --config profile.nodes.package.opentelemetry.opt-level=3 --config profile.nodes.package.opentelemetry_sdk.opt-level=3`
+//! `cargo run --release -p synod-telemetry --features nodes --example span_cost --config profile.release.package.opentelemetry.opt-level=3 --config profile.release.package.opentelemetry_sdk.opt-level=3`
 use std::{
     hint::black_box,
     time::{Duration, Instant, UNIX_EPOCH},

@@ -48,13 +48,17 @@ fn lacks(files: &[File], name: &str, is_explored: bool) -> Vec<String> {
             files.iter().filter(|file| file.path.starts_with(&tests)).flat_map(|file| file.text.lines());
         lines.any(|line| line.contains(&call) && !line.trim_start().starts_with("//"))
     };
-    if !calls("sweep_holds") {
-        lacks.push(format!("{name}: a test in {tests} must call `sweep_holds::<{algorithm}>`"));
+    for check in ["sweep_holds", "sweep_reaches_every_goal"] {
+        if !calls(check) {
+            lacks.push(format!("{name}: a test in {tests} must call `{check}::<{algorithm}>`"));
+        }
     }
-    if is_explored && !calls("scopes_are_as_pinned") {
-        lacks.push(format!(
-            "{name}: a test in {tests} must call `scopes_are_as_pinned::<{algorithm}>`, or the entry must end in `.unexplored()`"
-        ));
+    for check in ["smallest_scope_holds", "scopes_are_as_pinned"] {
+        if is_explored && !calls(check) {
+            lacks.push(format!(
+                "{name}: a test in {tests} must call `{check}::<{algorithm}>`, or the entry must end in `.unexplored()`"
+            ));
+        }
     }
     // A file with the mutants of several algorithms names the algorithm in each mutant.
     let mutants = format!("{}/mutants/", folder.split('/').next().unwrap_or_default());

@@ -231,15 +231,19 @@ fn begins_with_its_doc(file: &File) -> Option<String> {
     (file.is_rust() && !says_something).then(|| "begins with a `//!` doc that says what it is".into())
 }
 
+/// CI runs every test with this attribute.
+const SLOW: &str = r#"#[ignore = "slow"]"#;
+
 /// The first file does the waiting for all tests. The second quotes what its rules forbid.
 const MAY_WAIT: [&str; 2] = ["tests/child/src/lib.rs", "tests/it/tidy.rs"];
 
 #[test]
-fn no_test_is_ignored_or_sleeps() {
+fn only_slow_tests_are_ignored_and_none_sleeps() {
     holds(tests_run_and_do_not_sleep);
     let test = |body: &str| format!("//! Tests.\n{body}\n");
     fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore]")));
-    fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore = \"slow\"]")));
+    fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore = \"flaky\"]")));
+    passes(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(SLOW));
     fails(tests_run_and_do_not_sleep, "raft/tests/it/log.rs", &test("    thread::sleep(TICK);"));
     fails(tests_run_and_do_not_sleep, "tests/it/log.rs", &test("    tokio::time::sleep(TICK).await;"));
     passes(tests_run_and_do_not_sleep, "runtime/src/retry.rs", &test("    time::sleep(TICK).await;"));
@@ -255,7 +259,7 @@ fn tests_run_and_do_not_sleep(file: &File) -> Option<String> {
     } else {
         &[]
     };
-    names_any_of(&file.text, &[&[concat!("#[", "ignore")], sleeps].concat())
+    names_any_of(&file.text.replace(SLOW, ""), &[&[concat!("#[", "ignore")], sleeps].concat())
 }
 
 #[test]

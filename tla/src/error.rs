@@ -25,7 +25,7 @@ pub enum TlaError {
     Files { path: PathBuf, source: io::Error },
     /// TLC or Java is not available.
     #[error(
-        "TLC is not available ({why}). It needs Java 11 or later on the PATH and tla2tools.jar in TLA2TOOLS_JAR; scripts/tlc fetches the jar, and https://github.com/tlaplus/tlaplus/releases has it. The engine tla-checker needs neither"
+        "TLC is not available ({why}). It needs Java 11 or later on the PATH and tla2tools.jar in TLA2TOOLS_JAR; in a checkout, `export TLA2TOOLS_JAR=$(scripts/tlc --jar)` fetches the jar, and https://github.com/tlaplus/tlaplus/releases has it. The engine tla-checker needs neither"
     )]
     NoTlc { why: String },
     /// The built-in engine does not support a module. `no_tlc` says why TLC could not take over, if it was tried.

@@ -4,21 +4,16 @@ use std::{
     env,
     path::Path,
     process::ExitCode,
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicUsize, Ordering},
-    },
+    sync::atomic::{AtomicUsize, Ordering},
     thread,
     time::Instant,
 };
 
-use synod_tla::{Edit, SpecDir, TlaError, When};
+use synod_tla::{Edit, Model, SpecDir, TlaError, When};
 
 use check::Check;
-use known::Known;
 
 mod check;
-mod known;
 mod generated;
 
 const DIFFERS: u8 = 1;
@@ -27,6 +22,9 @@ const MISSING: u8 = 10;
 
 /// A run without options also compares the engines on this number of generated specs.
 const GENERATED: u64 = 20;
+
+/// `--small` takes no model with more states than this.
+const SMALL_STATES: u64 = 10_000;
 
 fn main() -> ExitCode {
     ExitCode::from(run().unwrap_or_else(|error| complain("", &error)))
@@ -48,11 +46,9 @@ fn run() -> Result<u8, TlaError> {
     for edit in &edits {
         all.push(Check::Edit(shelf.model(&edit.model)?, edit));
     }
-    match Request::read(&all, arguments.iter().cloned()) {
-        Ok(request) if arguments.is_empty() => {
-            Ok(check_all(&shelf, &all, &request)?.max(compare(GENERATED)?))
-        }
-        Ok(request) => check_all(&shelf, &all, &request),
+    match select(&all, arguments.iter().cloned()) {
+        Ok(checks) if arguments.is_empty() => Ok(check_all(&shelf, &checks).max(compare(GENERATED)?)),
+        Ok(checks) => Ok(check_all(&shelf, &checks)),
         Err(why) => {
             eprintln!("error: {why}");
             Ok(USAGE)
@@ -66,82 +62,78 @@ fn complain(about: &str, error: &TlaError) -> u8 {
     if matches!(error, TlaError::NoTlc { .. } | TlaError::Files { .. }) { MISSING } else { DIFFERS }
 }
 
-/// The checks that the command line names, and what to do with them.
-struct Request<'a> {
-    /// Never empty.
-    checks: Vec<Check<'a>>,
-    /// Whether to run a check even if its result is cached.
-    force: bool,
-    /// Whether to record the checks that passed.
-    record: bool,
+/// Returns the checks that the command line names. There is at least one.
+fn select<'a>(
+    all: &[Check<'a>],
+    mut arguments: impl Iterator<Item = String>,
+) -> Result<Vec<Check<'a>>, String> {
+    let (mut folders, mut names) = (Vec::new(), Vec::new());
+    let (mut reach, mut small, mut longest) = (false, false, false);
+    while let Some(argument) = arguments.next() {
+        match &*argument {
+            "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
+            "--generated" => return Err("--generated takes a number of specs, and no other option".into()),
+            // Every check runs anew, so these released options have nothing left to change.
+            "--anew" | "--force" | "--record" => {}
+            "--reach" => reach = true,
+            "--small" => small = true,
+            "--longest" => longest = true,
+            option if option.starts_with('-') => {
+                return Err(format!("there is no option {option}; see `scripts/tlc --help`"));
+            }
+            _ if all.iter().any(|check| check.folder() == argument) => folders.push(argument),
+            _ => return Err(format!("there is no folder of specs called {argument}")),
+        }
+    }
+    let is_default = names.is_empty() && !reach && !small && !longest;
+    let is_asked_for = |check: &Check<'_>| match check {
+        _ if !folders.is_empty() && !folders.iter().any(|it| it == check.folder()) => false,
+        Check::Model(model) if names.iter().any(|name| name == model.name()) => true,
+        Check::Model(model) if small && is_smallest_of_its_module(model, all) => true,
+        Check::Model(model) if longest && model.when == When::Asked => true,
+        Check::Model(model) | Check::Edit(model, _) => is_default && model.when == When::Ci,
+        Check::Reach(_) => is_default || reach,
+    };
+    let checks: Vec<_> = all.iter().copied().filter(is_asked_for).collect();
+    if checks.is_empty() {
+        return Err("there is no such model".into());
+    }
+    Ok(checks)
 }
 
-impl<'a> Request<'a> {
-    fn read(all: &[Check<'a>], mut arguments: impl Iterator<Item = String>) -> Result<Request<'a>, String> {
-        let (mut folders, mut names) = (Vec::new(), Vec::new());
-        let (mut force, mut record, mut reach) = (false, false, false);
-        while let Some(argument) = arguments.next() {
-            match &*argument {
-                "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
-                "--generated" => {
-                    return Err("--generated takes a number of specs, and no other option".into());
-                }
-                "--force" => force = true,
-                "--record" => record = true,
-                "--reach" => reach = true,
-                option if option.starts_with('-') => return Err(format!("there is no option {option}")),
-                _ if all.iter().any(|check| check.folder() == argument) => folders.push(argument),
-                _ => return Err(format!("there is no folder of specs called {argument}")),
-            }
-        }
-        let is_all = names.is_empty() && !reach;
-        let is_asked_for = |check: &Check<'_>| match check {
-            _ if !folders.is_empty() && !folders.iter().any(|it| it == check.folder()) => false,
-            Check::Model(model) if names.iter().any(|name| name == model.name()) => true,
-            Check::Model(model) | Check::Edit(model, _) => is_all && model.when == When::Ci,
-            Check::Reach(_) => is_all || reach,
-        };
-        let checks: Vec<_> = all.iter().copied().filter(is_asked_for).collect();
-        if checks.is_empty() {
-            return Err("there is no model of that name".into());
-        }
-        Ok(Request { checks, force: force || !is_all, record })
-    }
+/// Compares the model with the other small ones that hold and that the tests leave to TLC.
+fn is_smallest_of_its_module(model: &Model, all: &[Check<'_>]) -> bool {
+    let models = all.iter().filter_map(|check| match check {
+        Check::Model(other) if other.algorithm() == model.algorithm() => Some(other),
+        _ => None,
+    });
+    models
+        .filter(|other| other.module() == model.module() && other.when == When::Ci)
+        .filter(|other| other.distinct.is_some_and(|states| states <= SMALL_STATES))
+        .min_by_key(|other| other.distinct)
+        .is_some_and(|smallest| smallest.cfg == model.cfg)
 }
 
 /// Runs one check per core at a time, and returns the highest exit code.
-fn check_all(shelf: &SpecDir, all: &[Check<'_>], request: &Request<'_>) -> Result<u8, TlaError> {
-    let (known, mut checks) = (Known::read(shelf), Vec::new());
-    for check in &request.checks {
-        let digest = check.digest(shelf)?;
-        if !request.force && known.has(check, &digest) {
-            println!("{}: was as expected, and its spec has not changed since", check.name());
-        } else {
-            checks.push((check, digest));
-        }
-    }
-    let (next, known) = (AtomicUsize::new(0), Mutex::new(known));
+fn check_all(shelf: &SpecDir, checks: &[Check<'_>]) -> u8 {
+    let next = AtomicUsize::new(0);
     let work = || {
         let mut worst = 0;
-        while let Some((check, digest)) = checks.get(next.fetch_add(1, Ordering::Relaxed)) {
+        while let Some(check) = checks.get(next.fetch_add(1, Ordering::Relaxed)) {
             let code = make(shelf, check);
             worst = worst.max(code);
             if code == MISSING {
                 // Without TLC, no other check can be made either.
                 next.store(checks.len(), Ordering::Relaxed);
-            } else if request.record {
-                let mut known = known.lock().unwrap_or_else(PoisonError::into_inner);
-                let noted = known.note(shelf, all, check, (code == 0).then_some(digest));
-                worst = worst.max(noted.map_or_else(|error| complain("", &error), |()| 0));
             }
         }
         worst
     };
     let workers = thread::available_parallelism().map_or(1, usize::from);
-    Ok(thread::scope(|scope| {
+    thread::scope(|scope| {
         let workers: Vec<_> = (0..workers).map(|_| scope.spawn(work)).collect();
         workers.into_iter().map(|worker| worker.join().expect("a worker does not panic")).max().unwrap_or(0)
-    }))
+    })
 }
 
 /// Runs one check, prints its result, and returns its exit code.
@@ -157,5 +149,35 @@ fn make(shelf: &SpecDir, check: &Check<'_>) -> u8 {
             DIFFERS
         }
         Err(error) => complain(&format!("{name}: "), &error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn selected(specs: &SpecDir, line: &str) -> Vec<String> {
+        let all: Vec<_> = specs.models().iter().map(Check::Model).collect();
+        let checks = select(&all, line.split_whitespace().map(str::to_owned));
+        checks.unwrap_or_else(|why| panic!("{line}: {why}")).iter().map(Check::name).collect()
+    }
+
+    #[test]
+    fn released_options_select_every_check() {
+        let specs = SpecDir::unpack().unwrap();
+        for option in ["--anew", "--force", "--record"] {
+            assert_eq!(selected(&specs, option), selected(&specs, ""), "{option}");
+        }
+    }
+
+    #[test]
+    fn every_folder_has_a_small_model_and_the_full_run_leaves_none_out() {
+        let specs = SpecDir::unpack().unwrap();
+        let full = [selected(&specs, ""), selected(&specs, "--longest")].concat();
+        assert_eq!(full.len(), specs.models().iter().filter(|model| model.when != When::Test).count());
+        for folder in specs.algorithms() {
+            assert!(selected(&specs, &format!("{folder} --small")).iter().all(|name| full.contains(name)));
+        }
+        assert_eq!(selected(&specs, "mapreduce --small"), ["mapreduce/MCMapReduce.small"]);
     }
 }

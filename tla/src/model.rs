@@ -4,8 +4,8 @@
 //! `depth` states. `when` says who checks it, so that CI has each model checked by one engine:
 //!
 //! * `test`: the built-in engine, in a second or so. TLC would find the same numbers, and takes a second to start for each model.
-//! * `ci`: TLC, by `scripts/tlc`, once for each version of the spec. Each spec has such a model, or is refined by a spec that has one, so
-//!   the reference engine reads all that changes.
+//! * `ci`: TLC, by `scripts/tlc`. Each spec has such a model, or is refined by a spec that has one, so
+//!   the reference engine reads every spec.
 //! * `asked`: minutes with either engine. After changing the spec, run the model with `--cfg`.
 //!
 //! Both engines support every model, unless `engines` omits one. Pin a new count only after both engines have found it.
@@ -49,12 +49,12 @@ pub struct Model {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum When {
-    /// A second or so, in process: in `cargo test -p synod-tla`.
+    /// A second or so, in process: in the slow tests of this crate.
     #[default]
     Test,
-    /// Up to a minute or two: in CI.
+    /// Up to a minute or two: in `scripts/tlc`.
     Ci,
-    /// Longer: only on request.
+    /// Longer: in `scripts/tlc --longest`, or by name.
     Asked,
 }
 

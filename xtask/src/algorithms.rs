@@ -43,12 +43,12 @@ impl Algorithms {
     }
 
     /// Prepares `synod VERB NAME ARGUMENTS`. A single run takes less time than optimising it would; a sweep or a model check does not.
-    /// The exporter of spans is compiled when a run first asks for it.
+    /// A run that exports spans uses the whole program, which `cargo test` builds anyway.
     pub fn synod(&self, verb: &str, name: &str, arguments: &[String]) -> Result<Command, Usage> {
         let feature = self.feature(name)?;
         let exports = arguments.iter().any(|word| word == "--otlp" || word.starts_with("--otlp="));
         let mut command = cargo_run(&match verb {
-            "run" if exports => format!("--profile quick {}", program_with(feature)),
+            "run" if exports => "--profile dev --bin synod".to_owned(),
             "run" => format!("--profile quick {}", quick_program_with(feature)),
             _ => format!("--profile release {}", program_with(feature)),
         });
@@ -97,8 +97,8 @@ mod tests {
         let quick = "--package synod-cli-quick --features program,synod-lab/f";
         for (verb, argument, profile, options) in [
             ("run", "--otlp-detail=all", "quick", quick),
-            ("run", "--otlp", "quick", whole),
-            ("run", "--otlp=http://127.0.0.1:4317", "quick", whole),
+            ("run", "--otlp", "dev", "--bin synod"),
+            ("run", "--otlp=http://127.0.0.1:4317", "dev", "--bin synod"),
             ("sweep", "--json", "release", whole),
             ("check", "--json", "release", whole),
         ] {

@@ -1,5 +1,5 @@
 //! The command line of `cargo x`.
-use crate::ci::{STEPS, Step};
+use crate::ci::{SCHEDULED_STEPS, STEPS, Step};
 
 #[derive(Debug)]
 pub(crate) enum Chore {
@@ -30,22 +30,43 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Chore
         ["api"] => Ok(Chore::Api),
         ["fix"] => Ok(Chore::Fix),
         ["comparison"] => Ok(Chore::Comparison),
-        ["ci"] => Ok(Chore::Ci(STEPS.iter().collect())),
         ["ci", "--list"] => Ok(Chore::List),
-        ["ci", "--only", names] => select(names, true).map(Chore::Ci),
-        ["ci", "--skip", names] => select(names, false).map(Chore::Ci),
-        ["ci", "--only" | "--skip"] => Err("which steps?".into()),
+        ["ci", ..] => select(&words[1..]).map(Chore::Ci),
         _ => Err(format!("`{}` is not a task", words.join(" "))),
     }
 }
 
-/// Returns the steps, in their own order, that are among the names, or are not.
-fn select(names: &str, among: bool) -> Result<Vec<&'static Step>, String> {
-    let names = names.split(',').collect::<Vec<_>>();
-    if let Some(unknown) = names.iter().find(|name| STEPS.iter().all(|step| step.name != **name)) {
-        return Err(format!("`{unknown}` is not a step of ci: see `cargo x ci --list`"));
+/// Returns the steps that the options of `cargo x ci` select, in their own order.
+fn select(options: &[&str]) -> Result<Vec<&'static Step>, String> {
+    let mut all = false;
+    let (mut only, mut skipped) = (Vec::new(), Vec::new());
+    let mut options = options.iter().copied();
+    while let Some(option) = options.next() {
+        match option {
+            "--all" => all = true,
+            "--only" => only.extend(step_names(options.next())?),
+            "--skip" => skipped.extend(step_names(options.next())?),
+            _ => return Err(format!("`{option}` is not an option of ci")),
+        }
     }
-    Ok(STEPS.iter().filter(|step| names.contains(&step.name) == among).collect())
+    let scheduled = if all || !only.is_empty() { SCHEDULED_STEPS } else { &[] };
+    let mut steps: Vec<_> = STEPS.iter().chain(scheduled).collect();
+    steps.retain(|step| (only.is_empty() || only.contains(&step.name)) && !skipped.contains(&step.name));
+    if steps.is_empty() {
+        return Err("these options leave no step to run".into());
+    }
+    Ok(steps)
+}
+
+fn step_names(list: Option<&str>) -> Result<Vec<&'static str>, String> {
+    let known = |name| {
+        // Released versions had these two steps for the slow tests.
+        let name = if matches!(name, "features" | "long") { "slow" } else { name };
+        let step = STEPS.iter().chain(SCHEDULED_STEPS).find(|step| step.name == name);
+        step.map(|step| step.name)
+            .ok_or_else(|| format!("`{name}` is not a step of ci: see `cargo x ci --list`"))
+    };
+    list.ok_or("which steps?")?.split(',').map(known).collect()
 }
 
 #[cfg(test)]
@@ -68,6 +89,17 @@ mod tests {
             steps("ci --skip test"),
             all.into_iter().filter(|name| *name != "test").collect::<Vec<_>>()
         );
+    }
+
+    #[test]
+    fn the_scheduled_steps_run_with_all_or_by_name() {
+        for name in ["all-labs", "all-tlc", "all-mutants", "api"] {
+            assert!(!steps("ci --skip test").contains(&name), "{name}");
+            assert!(steps("ci --skip test --all").contains(&name), "{name}");
+            assert_eq!(steps(&format!("ci --only {name}")), [name]);
+        }
+        assert!(steps("ci --all").starts_with(&steps("ci")));
+        assert_eq!(steps("ci --only features,long"), ["slow"]);
     }
 
     #[test]

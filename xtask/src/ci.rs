@@ -1,7 +1,6 @@
 //! The steps of CI. None of them changes a file of the repository.
 use std::{
-    collections::BTreeSet,
-    env, fs, io,
+    fs, io,
     path::PathBuf,
     process::{Child, Command, Stdio},
     time::Instant,
@@ -12,10 +11,8 @@ use anyhow::{Context, Result, ensure};
 use synod_xtask::algorithms::quick_program_with;
 
 use crate::{
-    command::{
-        FEATURE_TESTS, Missing, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target,
-    },
-    determinism, facade, labs, licences,
+    command::{Missing, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target},
+    determinism, facade, labs, licences, one_build,
 };
 
 #[derive(Debug)]
@@ -25,19 +22,19 @@ pub(crate) struct Step {
     run: fn() -> Result<()>,
 }
 
-/// All steps. The README's test command comes first, and those that need more than Rust come last.
+/// The steps of every run. The README's test command comes first, and those that need more than Rust come last.
 pub(crate) const STEPS: &[Step] = &[
     Step { name: "test", asks: "does plain `cargo test` pass?", run: test },
-    Step {
-        name: "labs",
-        asks: "does each changed course lab give its solution all points, and its mistakes not? (minutes)",
-        run: labs::run,
-    },
     Step { name: "fmt", asks: "is everything formatted?", run: fmt },
     Step { name: "lock", asks: "does Cargo.lock fit the manifests?", run: lock },
     Step { name: "clippy", asks: "is clippy silent, for all targets?", run: clippy },
-    Step { name: "features", asks: "do the tests pass that need `spec` or `nodes`?", run: features },
-    Step { name: "long", asks: "do the long forms pass of the tests that ran in short?", run: long },
+    Step { name: "one-build", asks: "do `cargo run` and `cargo test` share one build?", run: one_build::run },
+    Step {
+        name: "labs",
+        asks: "do the labs of Raft, Paxos and 2PC give their solutions all points, and their mistakes not?",
+        run: labs::fixed_set,
+    },
+    Step { name: "slow", asks: "do the slow tests pass?", run: slow },
     Step {
         name: "scripts",
         asks: "do the scripts pass their linters and tests, and are the generated tables current? (needs ruff and mypy)",
@@ -45,7 +42,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "alone",
-        asks: "does `cargo raft` build, and `raft` without the others' features?",
+        asks: "do `raft` and the smaller programs build without the others' features?",
         run: alone,
     },
     Step {
@@ -53,9 +50,12 @@ pub(crate) const STEPS: &[Step] = &[
         asks: "does the documentation build, with all its links, and has each type a path in `synod`?",
         run: doc,
     },
-    Step { name: "determinism", asks: "do debug and release write the same bytes?", run: determinism::run },
+    Step {
+        name: "determinism",
+        asks: "do `cargo raft` and `cargo run` write the same bytes?",
+        run: determinism::with_cargo_raft,
+    },
     Step { name: "mutants", asks: "are three planted bugs caught? (the commit picks them)", run: mutants },
-    Step { name: "check", asks: "do the medium scopes of the model checker hold? (minutes)", run: check },
     Step {
         name: "conform",
         asks: "do `synod spec` and `synod conform` accept Raft's spec, and a run?",
@@ -71,12 +71,42 @@ pub(crate) const STEPS: &[Step] = &[
         asks: "do the libraries for Python and Go pass their tests, and their nodes Synod's? (needs both)",
         run: any_language,
     },
-    Step { name: "tlc", asks: "does TLC find the numbers of the larger models? (needs Java)", run: tlc },
+    Step {
+        name: "tlc",
+        asks: "does TLC find the counts of a small model of each spec? (needs Java)",
+        run: small_tlc,
+    },
     Step {
         name: "deny",
         asks: "are licences, sources and advisories in order? (needs cargo-deny)",
         run: licences::run,
     },
+];
+
+/// The steps that `--all` adds. Together they take hours.
+pub(crate) const SCHEDULED_STEPS: &[Step] = &[
+    Step {
+        name: "api",
+        asks: "do programs for the last release compile? (needs cargo-semver-checks)",
+        run: api,
+    },
+    Step {
+        name: "release",
+        asks: "do debug and release write the same bytes?",
+        run: determinism::with_release,
+    },
+    Step { name: "check", asks: "do the medium scopes of the model checker hold?", run: check },
+    Step {
+        name: "all-tlc",
+        asks: "does TLC find what is expected of every model and edit? (needs Java)",
+        run: all_tlc,
+    },
+    Step {
+        name: "all-labs",
+        asks: "does every lab grade its solutions rightly? (needs Python and Go)",
+        run: labs::all,
+    },
+    Step { name: "all-mutants", asks: "is every planted bug caught?", run: all_mutants },
 ];
 
 /// Runs the steps, up to the first that does not hold. `labs` uses one core for most of its time, so it runs beside the later steps.
@@ -114,7 +144,8 @@ pub(crate) fn run(steps: &[&Step]) -> Result<()> {
 fn start_labs() -> Result<(Child, PathBuf)> {
     let path = target()?.join("labs.log");
     let log = fs::File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;
-    let mut labs = Command::new(env::current_exe()?);
+    // `cargo test` has replaced the file that this process was started from, so `current_exe` would name a deleted one.
+    let mut labs = Command::new(built_for_tests("synod-xtask")?);
     labs.args(["ci", "--only", "labs"]).stdout(log.try_clone()?).stderr(log);
     Ok((labs.spawn().context("cannot start the step `labs`")?, path))
 }
@@ -142,54 +173,29 @@ fn scripts() -> Result<()> {
 }
 
 fn clippy() -> Result<()> {
-    let features = "synod/spec,synod-cli/spec,synod-cli/nodes,synod-teaching/grading-tests";
+    let features = "synod-teaching/grading-tests";
     must_hold(&mut cargo(&format!(
         "clippy --locked --workspace --all-targets --features {features} -- -D warnings"
     )))
 }
 
-/// The file in which tests that run a short form leave their names. `.ci/run` names it too.
-fn short_tests() -> Result<PathBuf> {
-    Ok(target()?.join("short-tests.txt"))
-}
-
 fn test() -> Result<()> {
-    let names = short_tests()?;
-    fs::write(&names, "").with_context(|| format!("cannot write {}", names.display()))?;
-    must_hold(cargo("test --locked").env("SYNOD_SHORT_TESTS", names).env_remove("SYNOD_LONG_TESTS"))
+    must_hold(&mut cargo("test --locked"))
 }
 
-fn long() -> Result<()> {
-    let path = short_tests()?;
-    let names = fs::read_to_string(&path).unwrap_or_default();
-    let names: BTreeSet<&str> = names.lines().collect();
-    ensure!(!names.is_empty(), "{} names no test; run `cargo x ci --only test,long`", path.display());
-    let ran = path.with_file_name("long-tests.txt");
-    fs::write(&ran, "").with_context(|| format!("cannot write {}", ran.display()))?;
-    let mut test = cargo("test --locked --quiet --tests -- --exact");
-    must_hold(test.args(&names).env("SYNOD_LONG_TESTS", "1").env("SYNOD_SHORT_TESTS", &ran))?;
-    let ran = fs::read_to_string(&ran).with_context(|| format!("cannot read {}", ran.display()))?;
-    let missing: Vec<_> = names.iter().filter(|name| ran.lines().all(|line| line != **name)).collect();
-    ensure!(
-        missing.is_empty(),
-        "no long form ran for {missing:?}; call `short_or_long` from the thread of a #[test] that plain `cargo test` runs"
-    );
-    Ok(())
-}
-
-/// The long forms are left to the step `long`, which fails if one of them exists only with these features.
-fn features() -> Result<()> {
-    must_hold(cargo(FEATURE_TESTS).env("SYNOD_SHORT_TESTS", short_tests()?))
+fn slow() -> Result<()> {
+    must_hold(&mut cargo("test --locked --no-fail-fast --tests -- --ignored"))
 }
 
 fn alone() -> Result<()> {
     must_hold(&mut cargo("check --locked --package synod-protocol --package synod-raft"))?;
+    must_hold(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
     must_hold(&mut cargo(&format!("clippy --locked {} -- -D warnings", quick_program_with("raft"))))
 }
 
 fn doc() -> Result<()> {
     must_hold(
-        cargo("doc --locked --workspace --no-deps --features synod-cli/nodes,synod/library")
+        cargo("doc --locked --workspace --no-deps --features synod/library")
             .env("RUSTDOCFLAGS", "-D warnings"),
     )?;
     facade::check()
@@ -200,6 +206,14 @@ fn mutants() -> Result<()> {
     must_hold(Command::new(built_for_tests("synod-mutants")?).args(["--sample", "3"]))
 }
 
+fn all_mutants() -> Result<()> {
+    must_hold(&mut Command::new(built_for_tests("synod-mutants")?))
+}
+
+fn api() -> Result<()> {
+    must_hold(&mut Command::new(built_for_tests("synod-api")?))
+}
+
 /// The small scopes are among the tests, and the large ones have a script of their own.
 fn check() -> Result<()> {
     for scope in ["joint", "medium", "medium-votes", "medium-sessions", "medium-reads"] {
@@ -208,7 +222,7 @@ fn check() -> Result<()> {
     Ok(())
 }
 
-/// The tests of `synod-tla` call the engine. This calls the subcommands around it, which plain builds of `synod` leave out.
+/// The tests of `synod-tla` call the engine. This calls the subcommands around it.
 fn conform() -> Result<()> {
     let (program, out) = (built_for_tests("synod")?, target()?.join("conform"));
     let synod = |line: &str| {
@@ -236,9 +250,24 @@ fn any_language() -> Result<()> {
     must_hold(Command::new(root().join("scripts/any-language")).arg("--synod").arg(built_for_tests("synod")?))
 }
 
-fn tlc() -> Result<()> {
+fn small_tlc() -> Result<()> {
+    tlc(&["--small"])?;
+    tlc(&["--generated", "20"])
+}
+
+fn all_tlc() -> Result<()> {
+    tlc(&[])?;
+    tlc(&["--longest"])
+}
+
+fn tlc(arguments: &[&str]) -> Result<()> {
     let has_java = Command::new("java").arg("-version").stdout(Stdio::null()).stderr(Stdio::null()).status();
     ensure!(has_java.is_ok(), Missing("java, which runs TLC (any JDK from 11 on); or use --skip tlc"));
     let program = built_for_tests("tlc")?;
-    must_hold(Command::new(root().join("scripts/tlc")).env("SYNOD_TLC", program).current_dir(root()))
+    must_hold(
+        Command::new(root().join("scripts/tlc"))
+            .args(arguments)
+            .env("SYNOD_TLC", program)
+            .current_dir(root()),
+    )
 }

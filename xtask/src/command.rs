@@ -36,6 +36,12 @@ pub fn cargo(line: &str) -> Command {
     // The very cargo that runs this program is used, so that rustup does not choose a toolchain again.
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(line.split(' ')).current_dir(root());
+    // Cargo has set these for this program. The build script of `ring` watches them, so all crates above it would compile again.
+    for (name, _) in env::vars_os() {
+        if ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            command.env_remove(name);
+        }
+    }
     command
 }
 
@@ -68,9 +74,9 @@ pub fn exit(result: Result<ExitCode>) -> ExitCode {
     })
 }
 
-/// Runs a release build of the program with Raft alone. The other algorithms would more than double the time of this build.
+/// Runs the program as users install it.
 pub fn optimised(line: &str) -> Command {
-    cargo(&format!("run --quiet --locked --release {} -- {line}", crate::algorithms::program_with("raft")))
+    cargo(&format!("run --quiet --locked --release --package synod-cli -- {line}"))
 }
 
 /// Has rustfmt go through the Rust files of the course labs, which belong to no package.
@@ -118,15 +124,9 @@ pub fn target() -> Result<PathBuf> {
     Ok(target.to_owned())
 }
 
-/// The tests that plain `cargo test` leaves out: the crates that are no default members, and those with tests that need `spec` or `nodes`.
-/// Every step that needs an unoptimised program takes it from this one build: for other packages or features, Cargo would choose other
-/// features for third-party crates, and compile most crates again.
-pub const FEATURE_TESTS: &str = "test --locked --features synod-model-check/default,synod/algorithms,synod/program,synod/spec,synod-cli/spec,synod-cli/nodes \
-    -p synod -p synod-chain-replication-raft-lab -p synod-cli -p synod-cli-verbs -p synod-lab-core -p synod-runtime \
-    -p synod-runtime-driver -p synod-telemetry -p synod-tla -p synod-xtask";
-
-/// Returns a program that is built with these tests: `synod`, `tlc`, `synod-mutants`.
+/// Returns a program that plain `cargo test` builds: `synod`, `tlc`, `synod-mutants`. With `--package` or `--features`, Cargo would
+/// choose other features for the libraries, and compile most of them again.
 pub fn built_for_tests(program: &str) -> Result<PathBuf> {
-    must_hold(cargo(FEATURE_TESTS).args(["--quiet", "--no-run"]))?;
+    must_hold(&mut cargo("test --locked --quiet --no-run"))?;
     Ok(target()?.join("debug").join(program))
 }

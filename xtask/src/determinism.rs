@@ -3,20 +3,30 @@ use std::{fs, path::Path, process::Command};
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::command::{built_for_tests, must_hold, optimised, root, target};
+use crate::command::{built_for_tests, cargo, must_hold, optimised, root, target};
 
-/// A run that has every kind of fault in it.
-const RUN: &str = "run raft --seed 7 --faults all";
+/// These options give a run of Raft that has every kind of fault in it.
+const OPTIONS: &str = "--seed 7 --faults all";
 
-pub(crate) fn run() -> Result<()> {
+/// `cargo raft` has no optimisation, no debug assertions and the fewest features.
+pub(crate) fn with_cargo_raft() -> Result<()> {
+    compare_with("quick", cargo(&format!("raft {OPTIONS}")))
+}
+
+pub(crate) fn with_release() -> Result<()> {
+    compare_with("release", optimised(&format!("run raft {OPTIONS}")))
+}
+
+fn compare_with(profile: &str, mut other: Command) -> Result<()> {
     let out = target()?.join("determinism");
     let mut debug = Command::new(built_for_tests("synod")?);
-    let debug = trace(debug.args(RUN.split(' ')).current_dir(root()), &out.join("debug"))?;
-    let release = trace(&mut optimised(RUN), &out.join("release"))?;
-    match first_difference(&debug, &release) {
+    debug.args(["run", "raft"]).args(OPTIONS.split(' ')).current_dir(root());
+    let debug = trace(&mut debug, &out.join("debug"))?;
+    let other = trace(&mut other, &out.join(profile))?;
+    match first_difference(&debug, &other) {
         None => Ok(()),
         Some(line) => bail!(
-            "`synod {RUN}` differs between debug and release from line {line} of trace.jsonl; both are in {}",
+            "`synod run raft {OPTIONS}` differs between debug and {profile} from line {line} of trace.jsonl; both are in {}",
             out.display()
         ),
     }
@@ -30,8 +40,8 @@ fn trace(run: &mut Command, out: &Path) -> Result<Vec<u8>> {
     fs::create_dir_all(out).with_context(|| format!("cannot make {}", out.display()))?;
     must_hold(run.arg("--out").arg(out))?;
     let file = out.join("trace.jsonl");
-    let bytes = fs::read(&file).with_context(|| format!("`synod {RUN}` left no {}", file.display()))?;
-    ensure!(!bytes.is_empty(), "`synod {RUN}` left an empty {}", file.display());
+    let bytes = fs::read(&file).with_context(|| format!("{run:?} left no {}", file.display()))?;
+    ensure!(!bytes.is_empty(), "{run:?} left an empty {}", file.display());
     Ok(bytes)
 }
 

@@ -11,6 +11,7 @@ mod facade;
 mod fix;
 mod labs;
 mod licences;
+mod one_build;
 
 use arguments::Chore;
 
@@ -26,6 +27,7 @@ Chores:
   mutants [NAME...]   plants bugs in a copy, and fails unless each is caught; see `cargo x mutants --help`
   ci                  everything that CI checks, in order, up to the first failure; `labs` runs beside
                       the other steps. It writes nothing outside target/
+    --all             also all labs, TLC models and mutants, the release build and `api` (hours)
     --only a,b        these steps only
     --skip a,b        all but these steps
     --list            the steps, and what each of them asks
@@ -53,7 +55,12 @@ fn main() -> ExitCode {
 fn run(chore: Chore) -> Result<ExitCode> {
     match chore {
         Chore::Help => print!("{HELP}"),
-        Chore::List => ci::STEPS.iter().for_each(|step| println!("{:12} {}", step.name, step.asks)),
+        Chore::List => {
+            let print = |step: &ci::Step| println!("{:12} {}", step.name, step.asks);
+            ci::STEPS.iter().for_each(print);
+            println!("\nWith --all, or by name:");
+            ci::SCHEDULED_STEPS.iter().for_each(print);
+        }
         Chore::Ci(steps) => ci::run(&steps)?,
         Chore::Synod { verb, algorithm, arguments } => {
             let mut synod = Algorithms::read(command::root())?.synod(&verb, &algorithm, &arguments)?;

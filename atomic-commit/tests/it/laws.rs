@@ -8,7 +8,6 @@ use synod_atomic_commit::{
     paxos_commit, three_phase, two_phase,
 };
 use synod_protocol::{Caller, ClientId, Durable, Effect, Effects, Input, NodeId, Nodes, Time};
-use synod_tests_child::short_or_long;
 
 fn node() -> impl Strategy<Value = NodeId> {
     prop_oneof![3 => 1u32..4, 1 => 0u32..5].prop_map(NodeId)
@@ -247,7 +246,7 @@ fn empty_call<P: Protocol>() -> Input<P> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: short_or_long(60, 400), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn two_phase_stands(actions in actions(two_phase_message())) {

@@ -8,7 +8,6 @@ use synod_atomic_commit::{
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage, Vote},
 };
 use synod_protocol::Effect;
-use synod_tests_child::short_or_long;
 
 use crate::cluster::{Cluster, append, asked, n, read};
 
@@ -270,7 +269,7 @@ fn commands() -> impl Strategy<Value = [Vec<MicroOp>; 3]> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: short_or_long(50, 200), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
     /// Each is all or nothing and takes effect at most once, whatever is lost, repeated and late, in whatever order its client uses
     /// numbers, and no participant stays in doubt.

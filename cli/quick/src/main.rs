@@ -8,7 +8,7 @@ use synod_cli_verbs::Repository;
 use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, LISTINGS};
 
 fn main() -> ExitCode {
-    // `cargo x run` builds the exporter when a run first asks for it.
+    // `cargo x run` hands such a run to the whole program, which has the exporter.
     let exports =
         env::args_os().any(|word| word == "--otlp" || word.as_encoded_bytes().starts_with(b"--otlp="));
     if let Some(cargo) = env::var_os("CARGO").filter(|_| exports)

@@ -3,14 +3,13 @@ use std::fs;
 
 use synod_lab::ALGORITHMS;
 use synod_telemetry::trace_file::Reader;
-use synod_tests_child::short_or_long;
 
 use crate::{again, fails, folder, has, report, stderr, stdout, synod, write_file};
 
 #[test]
 fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
     let here = folder("lectures");
-    for name in ALGORITHMS.iter().step_by(short_or_long(5, 1)).map(|entry| entry.name()) {
+    for name in ALGORITHMS.iter().map(|entry| entry.name()) {
         let output = synod(&here, &format!("run {name} --lecture --files none"));
         let text = stdout(&output);
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{text}");
@@ -149,7 +148,7 @@ fn the_printed_story_of_each_lecture_tells_its_algorithm() {
     }
     let of_faults =
         [" crashes", " restarts with", "healed", "cut ", "from or to", "clogged", "paused", "twin"];
-    for name in ALGORITHMS.iter().step_by(short_or_long(13, 1)).map(|entry| entry.name()) {
+    for name in ALGORITHMS.iter().map(|entry| entry.name()) {
         let story = story(name);
         let own = story.iter().filter(|line| !of_faults.iter().any(|words| line.contains(words)));
         assert!(own.count() >= 2 && story.len() <= 50, "{name}: {story:#?}");

@@ -45,6 +45,8 @@ mod man;
 mod trace;
 #[cfg(all(feature = "nodes", unix))]
 mod nodes;
+#[cfg(all(feature = "algorithms", feature = "spec", feature = "nodes", unix))]
+mod readme;
 
 use std::{
     fs,

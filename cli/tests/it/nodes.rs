@@ -24,7 +24,7 @@ mod operations;
 const PATIENCE: Duration = Duration::from_secs(90);
 
 #[track_caller]
-fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T {
+pub(crate) fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T {
     let began = Instant::now();
     loop {
         if let Some(found) = get() {

@@ -1,8 +1,8 @@
-//! The commands of the README and of the book's first part.
+//! The commands of the book's first part.
 //!
 //! A `console` block is run, and must show real output. `…` stands for any lines if it is alone on its line, and otherwise for any text
 //! within the line, such as a wall-clock time. A command that cannot run in a test belongs in an `sh` block.
-use std::{fs, path::Path, time::Duration};
+use std::{fs, path::Path, process::Output, time::Duration};
 
 use synod_tests_child::Program;
 
@@ -15,8 +15,9 @@ fn the_first_pages_show_what_their_commands_print() {
     let summary = read("docs/SUMMARY.md");
     let start = summary.split("\n# ").find(|part| part.starts_with("Start\n")).expect("a part Start");
     let chapters = start.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-    let pages: Vec<_> = chapters.map(|page| format!("docs/{page}")).chain(["README.md".into()]).collect();
-    assert!(pages.len() > 1 && !examples(&read("README.md")).is_empty(), "there is nothing to run");
+    let pages: Vec<_> = chapters.map(|page| format!("docs/{page}")).collect();
+    assert!(pages.len() > 1, "there is nothing to run");
+    let mistakes = |page: &str| mistakes(&folder("page"), page);
     let check = |page: &String| mistakes(&read(page)).into_iter().map(|it| format!("{page}: {it}")).collect();
     let all = pages.iter().map(check).collect::<Vec<Vec<_>>>().concat();
     assert!(all.is_empty(), "\n{}", all.join("\n\n"));
@@ -40,24 +41,23 @@ fn the_first_pages_show_what_their_commands_print() {
 }
 
 /// Runs the commands of a page in their order, and returns what is wrong with them.
-fn mistakes(page: &str) -> Vec<String> {
-    let here = folder("page");
+pub(crate) fn mistakes(here: &Path, page: &str) -> Vec<String> {
     // These are copies, because a command may write beside its input.
     let copy = "mkdir tests && cp -R \"$0/docs\" \"$0/scenarios\" . && cp -R \"$0/tests/stories\" tests";
-    assert!(Program::shell(copy).arg(ROOT).current_dir(&here).output().status.success());
+    assert!(Program::shell(copy).arg(ROOT).current_dir(here).output().status.success());
     let mistake = |(command, shown): &(String, String)| {
         if !command.starts_with("synod ") {
             return Some(format!("`{command}` is no `$ synod …`, so it belongs in an `sh` block\n{shown}"));
         }
         // A page may leave out the beginning and the end of the output.
-        match run(&here, command, &format!("…\n{shown}…")) {
+        match run(here, command, &format!("…\n{shown}…")) {
             Ok(Some(0)) => None,
             Ok(Some(1)) if shown.contains('✗') => None,
             Ok(code) => Some(format!("`{command}` ends with {code:?}; only 0 passes, or 1 below a shown ✗")),
             Err(why) => Some(why),
         }
     };
-    let unknown = blocks(page, "sh").into_iter().flatten().filter_map(|line| unknown_word(&here, &line));
+    let unknown = blocks(page, "sh").into_iter().flatten().filter_map(|line| unknown_word(here, &line));
     examples(page).iter().filter_map(mistake).chain(unknown).collect()
 }
 
@@ -92,8 +92,12 @@ pub(crate) fn examples(page: &str) -> Vec<(String, String)> {
 pub(crate) fn run(here: &Path, command: &str, shown: &str) -> Result<Option<i32>, String> {
     let mut shell = Program::shell(&format!("synod() {{ \"$SYNOD\" \"$@\"; }}; {command}"));
     shell.env("SYNOD", env!("CARGO_BIN_EXE_synod")).current_dir(here).limit(Duration::from_secs(300));
-    let output = shell.output();
-    let printed = stdout(&output) + &stderr(&output);
+    compare(command, &shell.output(), shown)
+}
+
+/// Returns the exit code if the output is as shown.
+pub(crate) fn compare(command: &str, output: &Output, shown: &str) -> Result<Option<i32>, String> {
+    let printed = stdout(output) + &stderr(output);
     let [wanted, lines] = [shown, &printed].map(|text| text.lines().map(str::trim_end).collect::<Vec<_>>());
     let absent = wanted.iter().find(|it| it.trim() != "…" && !lines.iter().any(|line| fits(it, line)));
     let why =
@@ -129,7 +133,7 @@ fn unknown_word(here: &Path, line: &str) -> Option<String> {
         } else if help.contains("COMMAND>\n") || path.is_empty() {
             path = format!("{path} {word}");
             let output = synod(here, &format!("{path} --help"));
-            // `cargo x ci` also runs this test in a build that has these subcommands.
+            // Only a build without the default features lacks these subcommands.
             if stderr(&output).contains("needs a build with real nodes") {
                 return None;
             }

@@ -7,7 +7,6 @@ use proptest::{
     test_runner::{Config, RngSeed},
 };
 use serde_json::Value;
-use synod_tests_child::short_or_long;
 
 use crate::{exits, fails, folder, has, has_all, prints, report, stderr, stdout, synod, write_file};
 
@@ -40,7 +39,7 @@ fn options(here: &Path, settings: &[(&str, String)], ways: &[Way]) -> String {
 
 proptest! {
     #![proptest_config(Config {
-        cases: short_or_long(6, 40),
+        cases: 40,
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         max_shrink_iters: 20,

@@ -3,7 +3,6 @@
 use std::fs;
 
 use serde_json::Value;
-use synod_tests_child::short_or_long;
 
 use crate::{exits, fails, folder, has, interrupted, json_of, prints, read_file, stderr, stdout, write_file};
 
@@ -108,7 +107,7 @@ fn an_interrupted_sweep_reports_what_it_did() {
 
 #[test]
 fn the_doctor_finds_every_seed_to_be_one_run() {
-    let (seeds, runs) = short_or_long(("3..4", 3), ("3..9", 18));
+    let (seeds, runs) = ("3..9", 18);
     let output = exits(&folder("doctor"), &format!("doctor --determinism --seeds {seeds}"), 0);
     has(&stdout(&output), &format!("seeds {seeds}: {runs} further runs"));
 }

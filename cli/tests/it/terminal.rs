@@ -77,7 +77,7 @@ fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
     assert!(!stderr(&output).contains("invalid value"), "{}", stderr(&output));
     if cfg!(not(feature = "spec")) {
         let error = stderr(&output);
-        has(&error, "cargo run --release --features spec -- conform o/trace.jsonl");
+        has(&error, "cargo run -- conform o/trace.jsonl");
     }
 }
 

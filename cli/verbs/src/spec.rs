@@ -33,7 +33,7 @@ Examples:
   synod spec Queue.tla --cfg large.cfg        the same with another cfg
   synod spec                                  check each of Synod's models that takes about a second
   synod spec raft                             only those of Raft
-  synod spec raft --cfg small --engine tlc    one model, with TLC (needs Java; scripts/tlc fetches TLC)
+  synod spec raft --cfg small --engine tlc    one model, with TLC (needs Java; scripts/tlc --jar fetches TLC)
   synod spec paxos --cfg wit_overruled --counterexample
                                               print how a second ballot overrules the first, state by state
   synod spec raft --cfg wit_two_leaders --html two-leaders.html
@@ -128,7 +128,7 @@ pub(crate) fn spec(_: &SpecArgs) -> Result<Exit, Failure> {
 pub(crate) fn without_engine() -> Failure {
     let typed: Vec<String> = std::env::args().skip(1).map(|text| word(&text).into_owned()).collect();
     Failure::environment(anyhow::anyhow!(
-        "this program was built without a TLA+ engine; in a checkout of synod:\n  cargo run --release --features spec -- {}",
+        "this program was built without a TLA+ engine; in a checkout of synod:\n  cargo run -- {}",
         typed.join(" ")
     ))
 }

@@ -29,7 +29,7 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
     if Cli::command().find_subcommand(verb).is_none() {
         if VERBS_OF_NODES.contains(&verb.as_str()) {
             return Some(format!(
-                "`{verb}` needs a build with real nodes: in a checkout, `cargo nodes {verb} …`; in a project of your own, \
+                "`{verb}` needs a build with real nodes: in a checkout, `cargo run -- {verb} …`; in a project of your own, \
                  `cargo run --features program,synod/nodes -- {verb} …`"
             ));
         }
@@ -53,9 +53,8 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
         "run" | "sweep" | "check" | "measure" | "cluster" | "node" | "torture"
             if algorithms::is_left_out(operand) =>
         {
-            let features = if VERBS_OF_NODES.contains(&verb.as_str()) { " --features nodes" } else { "" };
             Some(format!(
-                "this build leaves {operand} out; `cargo run --release{features} -- {verb} {operand}` builds every algorithm"
+                "this build leaves {operand} out; `cargo run -- {verb} {operand}` builds every algorithm"
             ))
         }
         "replay" | "shrink" | "lin" if algorithms::find(operand).is_some() && !path.exists() => {

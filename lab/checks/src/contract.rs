@@ -2,13 +2,12 @@
 use synod_lab_core::Simulated;
 use synod_protocol::contract::Checker;
 use synod_simulator::Fault;
-use synod_tests_child::short_or_long;
 
 use crate::{config, node, run, size};
 
 /// Checks the contract on clusters of these sizes in turn. The first cluster has no faults.
 pub fn keeps_the_contract<A: Simulated>(nodes: [u32; 4]) {
-    for seed in 0..short_or_long(4, 8) {
+    for seed in 0..8 {
         let faults = if seed == 0 { &[][..] } else { &Fault::DEFAULT };
         let config = config::<A>(seed, &size(nodes[seed as usize % 4], 150, 6), faults);
         let mut checker = Checker::new(node::<A>(&config));

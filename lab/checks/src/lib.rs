@@ -8,7 +8,7 @@ mod slow_disks;
 
 pub use contract::keeps_the_contract;
 pub use runs::{complaint, complaints, config, down, node, run, size};
-pub use scopes::scopes_are_as_pinned;
+pub use scopes::{scopes_are_as_pinned, smallest_scope_holds, stateright_finds_the_pinned_count};
 pub use slow_disks::leads_on_slow_disks;
 pub use spans::{has_rows, spans};
-pub use sweeps::{covered, seeds, sweep_holds, swept, without_reports};
+pub use sweeps::{covered, seeds, sweep_holds, sweep_reaches_every_goal, swept, without_reports};

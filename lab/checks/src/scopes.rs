@@ -1,19 +1,15 @@
 //! `synod check` of an algorithm: each scope that `scopes/` has is explored to its end, and the exact number of states is
-//! pinned, so that a change of what can happen is noticed. Large scopes are explored to their end only with `SYNOD_LONG_TESTS=1`, as in CI.
+//! pinned, so that a change of what can happen is noticed.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use synod_lab_core::explore::{Explored, Options, checked};
 use synod_model_check::{Engine, Limits};
-use synod_tests_child::short_or_long;
 
 use crate::complaints;
 
-/// Plain `cargo test` explores a scope to its end if it has at most this many states, or is the smallest of its algorithm.
-const MAX_STATES: u64 = 5_000;
-
-/// Plain `cargo test` explores about this many states of each other scope.
-const FIRST_STATES: u64 = 1_000;
+/// The quick test of an algorithm explores at most about this many states.
+const QUICK_STATES: u64 = 3_000;
 
 /// The result of exploring a scope.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
@@ -30,12 +26,17 @@ struct Counted {
     violates: Option<String>,
 }
 
-fn explored<A: Explored>(scope: &str, nodes: Option<u32>, most_states: Option<u64>) -> Counted {
+fn explored<A: Explored>(
+    scope: &str,
+    nodes: Option<u32>,
+    engine: Engine,
+    most_states: Option<u64>,
+) -> Counted {
     let options = Options {
         scope: Some(scope.to_owned()),
         nodes,
         budget: None,
-        engine: Engine::Bfs,
+        engine,
         threads: 1,
         limits: Limits { states: most_states, ..Limits::default() },
         show: None,
@@ -52,26 +53,46 @@ fn explored<A: Explored>(scope: &str, nodes: Option<u32>, most_states: Option<u6
     Counted { nodes, states, steps, depth, never: never.collect(), violates: None }
 }
 
-/// Explores each scope that this text of a file in `scopes/` names, and compares the counts. Unless `SYNOD_LONG_TESTS` is set, it only
-/// checks that the first states of a large scope violate nothing.
+/// Reads the text of a file in `scopes/`.
+fn parse(algorithm: &str, text: &str) -> BTreeMap<String, Counted> {
+    let pinned: BTreeMap<_, _> = toml::from_str(text).unwrap_or_else(|error| panic!("{algorithm}: {error}"));
+    assert!(!pinned.is_empty(), "{algorithm} pins no scope");
+    pinned
+}
+
+/// Returns the scope with the fewest states, among those that violate nothing.
+fn smallest(algorithm: &str, text: &str) -> (String, Counted) {
+    let holding = parse(algorithm, text).into_iter().filter(|(_, pinned)| pinned.violates.is_none());
+    holding.min_by_key(|(_, pinned)| pinned.states).expect("some scope holds")
+}
+
+/// Explores each scope that this text of a file in `scopes/` names, and compares the counts. It belongs in a slow test.
 pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
-    let pinned: BTreeMap<String, Counted> =
-        toml::from_str(pinned).unwrap_or_else(|error| panic!("{}: {error}", A::NAME));
-    assert!(!pinned.is_empty(), "{} pins no scope", A::NAME);
-    let pinned: Vec<_> = pinned.into_iter().collect();
-    let smallest = pinned.iter().map(|(_, pinned)| pinned.states).filter(|&states| states > 0).min();
-    let largest = pinned.iter().map(|(_, pinned)| pinned.states).max();
-    let mut most_states = MAX_STATES.max(smallest.unwrap_or(0));
-    if largest > Some(most_states) {
-        most_states = short_or_long(most_states, u64::MAX);
-    }
+    let pinned = Vec::from_iter(parse(A::NAME, pinned));
     let wrong = complaints(pinned.len() as u64, &|place| {
         let (scope, pinned) = &pinned[place as usize];
-        let is_whole = pinned.states <= most_states;
-        let explored = explored::<A>(scope, pinned.nodes, (!is_whole).then_some(FIRST_STATES));
-        // A search that finds a violation counts no states.
-        let is_right = if is_whole { explored == *pinned } else { explored.states >= FIRST_STATES };
-        (!is_right).then(|| format!("{}, scope {scope}: {explored:?}\n  and not {pinned:?}", A::NAME))
+        let found = explored::<A>(scope, pinned.nodes, Engine::Bfs, None);
+        (found != *pinned).then(|| format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME))
     });
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Compares the counts of the smallest scope. If even that is too large for a quick test, its first states must violate nothing.
+pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
+    let (scope, pinned) = smallest(A::NAME, pinned);
+    if pinned.states <= QUICK_STATES {
+        assert_eq!(explored::<A>(&scope, pinned.nodes, Engine::Bfs, None), pinned, "scope {scope}");
+    } else {
+        let found = explored::<A>(&scope, pinned.nodes, Engine::Bfs, Some(QUICK_STATES));
+        assert!(found.violates.is_none() && found.states >= QUICK_STATES, "scope {scope}: {found:?}");
+    }
+}
+
+/// Explores the smallest scope with stateright's own checker, which must find the states and goals that Synod's search found.
+pub fn stateright_finds_the_pinned_count<A: Explored>(pinned: &str) {
+    let (scope, pinned) = smallest(A::NAME, pinned);
+    let found = explored::<A>(&scope, pinned.nodes, Engine::Dfs { symmetry: false }, None);
+    assert_eq!(found.violates, None, "scope {scope}");
+    assert_eq!(found.states, pinned.states, "scope {scope}");
+    assert_eq!(found.never, pinned.never, "scope {scope}");
 }

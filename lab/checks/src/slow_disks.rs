@@ -6,7 +6,6 @@ use synod_protocol::{
     Answer, Effect, Event, Node, Nodes, Observer, Step, StepKind, Time, Violation, contract::Checker,
 };
 use synod_simulator::{Action, Config, Fault, Moment, Scenario, Who};
-use synod_tests_child::short_or_long;
 
 use crate::{config, node, run, size};
 
@@ -67,7 +66,7 @@ pub fn leads_on_slow_disks<A: Simulated>(election: &'static str) {
 }
 
 fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election: &'static str) {
-    for seed in 0..short_or_long(2, 10) {
+    for seed in 0..10 {
         let mut config = config::<A>(seed, &size(5, 1_000, 25), &[]);
         config.set_knob("disk.sync", "150ms..300ms").expect("a knob");
         let Times { elections, answers, .. } = times::<A>(&config, election);
@@ -78,7 +77,7 @@ fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election: &'static 
 }
 
 fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow<A: Simulated>(election: &'static str) {
-    for seed in 0..short_or_long(1, 3) {
+    for seed in 0..3 {
         for who in [Who::Favourite, Who::All] {
             let Times { elections, answers, .. } = slowed::<A>(seed, who, "200ms..400ms", election);
             assert_eq!(between(&elections, 3, 20), 0, "{}, seed {seed}: {elections:?}", A::NAME);
@@ -89,7 +88,7 @@ fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow<A: Simulated>(election
 
 /// hashicorp/raft 503: heartbeats that wait for no disk keep a leader in office that can write nothing.
 fn a_leader_whose_disk_hangs_is_replaced<A: Simulated>(election: &'static str) {
-    for seed in 0..short_or_long(1, 3) {
+    for seed in 0..3 {
         let Times { elections, answers, .. } = slowed::<A>(seed, Who::Favourite, "20s..21s", election);
         assert!(between(&elections, 3, 7) > 0, "{}, seed {seed}: {elections:?}", A::NAME);
         assert!(between(&answers, 7, 13) > 20, "{}, seed {seed}: {answers:?}", A::NAME);

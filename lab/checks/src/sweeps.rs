@@ -6,8 +6,7 @@ use synod_lab_core::{
     draw::Overrides,
     sweep::{Options, coverage::Coverage, plan::Seeds, sweep_with_coverage, tally::Tally},
 };
-use synod_simulator::Tally as Situations;
-use synod_tests_child::short_or_long;
+use synod_simulator::Tally as Goals;
 
 /// `SYNOD_SEEDS=2000 cargo test --release -p synod-raft-lab sweep` runs that many seeds.
 pub fn seeds() -> Option<u64> {
@@ -49,34 +48,43 @@ pub fn covered<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)])
     (swept.tally, coverage)
 }
 
-/// Checks that a short sweep finds no violation. The long form has enough seeds to check that they reach each coverage goal of
-/// [`Simulated::sometimes`], and that each property is checked in some seed.
+/// Checks that a short sweep finds no violation.
 pub fn sweep_holds<A: Simulated>() {
-    let (name, faults) = (A::NAME, A::FAULTS);
-    let is_long = seeds().is_some() || short_or_long(false, true);
-    let (tally, coverage) = covered::<A>(seeds().unwrap_or(if is_long { 60 } else { 10 }), faults, &[]);
-    let mut tallies = vec![tally];
-    if faults.contains(&Fault::Wipe) {
-        // So few seeds hardly ever draw a cluster that can tolerate a lost disk, and then lose one.
-        tallies.push(swept::<A>(if is_long { 20 } else { 3 }, &[Fault::Wipe], &[("nodes", "7")]));
+    without_violation::<A>(seeds().unwrap_or(6), 2);
+}
+
+/// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and checks each property in
+/// some seed. It belongs in a slow test.
+pub fn sweep_reaches_every_goal<A: Simulated>() {
+    let name = A::NAME;
+    let (goals, coverage) = without_violation::<A>(seeds().unwrap_or(60), 20);
+    assert_eq!(goals.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {goals:?}");
+    for checked in coverage.iter() {
+        assert!(checked.seeds() > 0, "{name}: no seed checks {}: {}", checked.property, checked.reason());
     }
-    let mut sometimes = Situations::default();
-    for Tally { violated, undecided, sometimes: these, .. } in &tallies {
+}
+
+/// Sweeps under the faults that the algorithm tolerates, and returns what the runs covered.
+fn without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
+    let name = A::NAME;
+    let (tally, coverage) = covered::<A>(seeds, A::FAULTS, &[]);
+    let mut tallies = vec![tally];
+    if A::FAULTS.contains(&Fault::Wipe) {
+        // So few seeds hardly ever draw a cluster that can tolerate a lost disk, and then lose one.
+        tallies.push(swept::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]));
+    }
+    let mut goals = Goals::default();
+    for Tally { violated, undecided, sometimes, .. } in &tallies {
         assert!(
             violated.is_empty() && undecided.is_empty(),
-            "{name}: {violated:?} {undecided:?}\n`cargo x sweep {name}` shrinks a violation and prints its diagram"
+            "{name}: {violated:?} {undecided:?}\n`cargo run -- sweep {name}` shrinks a violation and prints its diagram"
         );
-        sometimes += these;
+        goals += sometimes;
     }
-    let situations = sometimes.iter().count();
+    let count = goals.iter().count();
     assert!(
-        situations >= 4,
-        "{name} names {situations} coverage goals in `Simulated::sometimes`: name four or more, to see what its runs test"
+        count >= 4,
+        "{name} names {count} coverage goals in `Simulated::sometimes`: name four or more, to see what its runs test"
     );
-    if is_long {
-        assert_eq!(sometimes.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {sometimes:?}");
-        for checked in coverage.iter() {
-            assert!(checked.seeds() > 0, "{name}: no seed checks {}: {}", checked.property, checked.reason());
-        }
-    }
+    (goals, coverage)
 }

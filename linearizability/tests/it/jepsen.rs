@@ -4,7 +4,6 @@
 //! processes have numbers or names, the value may come with the response, `:fail` and `:info`, independent keys, one event a line or all in
 //! a vector, JSON, the table of a log, or two recorders' files one after the other.
 use synod_linearizability::{Options, Verdict, check, generate::Random};
-use synod_tests_child::short_or_long;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Kind {
@@ -399,7 +398,7 @@ fn is_linearizable(text: &str) -> bool {
 #[test]
 fn histories_in_jepsens_forms_agree_with_a_search() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
-    let count = asked.unwrap_or(short_or_long(750, 6_000)).div_ceil(KINDS.len() as u64);
+    let count = asked.unwrap_or(6_000).div_ceil(KINDS.len() as u64);
     for kind in KINDS {
         let mut random = Random::new(22);
         let (mut judged, mut linearizable) = (0, 0);

@@ -3,7 +3,6 @@ use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, check,
     generate::{Random, Workload, operations, unique_operations},
 };
-use synod_tests_child::short_or_long;
 
 use crate::{brute_force, is_linearizable, of_type, violation};
 
@@ -166,7 +165,7 @@ fn is_first(history: &History, wrong: usize) -> bool {
 #[test]
 fn all_types_agree_with_brute_force() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
-    let count = asked.unwrap_or(short_or_long(4_000, 10_000)).div_ceil(4 * DataType::ALL.len() as u64);
+    let count = asked.unwrap_or(10_000).div_ceil(4 * DataType::ALL.len() as u64);
     for data_type in DataType::ALL {
         for (unique, unanswered) in [(false, 3), (false, u64::MAX), (true, 3), (true, u64::MAX)] {
             let recipe = Recipe { data_type, unique, unanswered };
@@ -196,7 +195,7 @@ fn what_is_linearizable_by_construction_is_found_so() {
         let history = load.linearizable(data_type, operations(data_type, values));
         assert!(is_linearizable(&history), "{data_type} {load:?}");
     };
-    for seed in 0..short_or_long(1, 4) {
+    for seed in 0..4 {
         for data_type in DataType::ALL {
             let load = Workload { seed, operations: 200, clients: 3, ..Workload::default() };
             with_few_values(&load, data_type, 5);

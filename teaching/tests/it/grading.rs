@@ -18,11 +18,6 @@ fn desk() -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs")
 }
 
-/// Says whether the stored solutions of a lab are to be graded. `cargo x ci` lists the labs that have changed in `SYNOD_LABS`.
-pub(crate) fn is_due(lab: &str) -> bool {
-    env::var("SYNOD_LABS").ok().is_none_or(|labs| labs.split(',').any(|it| it == lab))
-}
-
 /// Runs a command in a project, which shares the grader's builds.
 fn in_project<'a>(command: &'a mut Program, project: &Path) -> &'a mut Program {
     // In a target folder that the user has set, the project's `cargo-lab` would replace ours.
@@ -53,6 +48,7 @@ fn grade(here: &Path, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
     let here = folder("class");
     let grows = "let mut all = vec![]; while from.0 > 0 { all.push(vec![1_u8; 1 << 20]); core::hint::black_box(&all); }";
@@ -109,6 +105,7 @@ fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() {
     let here = folder("same");
     // Only the sweep has four calls at one server. The subtraction overflows, which a plain release build would let pass.
@@ -125,6 +122,7 @@ fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() 
 
 /// The project shares the grader's build folder, in which a solved `ping` has been built.
 #[test]
+#[ignore = "slow"]
 fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project() {
     let here = folder("student");
     let cargo = |project: &str, line: &str| {
@@ -194,6 +192,7 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutation_fails_on_a_mutant_that_survives_or_that_only_seeds_catch() {
     let checkout = Checkout::open(None).unwrap();
     let mut lab = checkout.lab("ping").unwrap();

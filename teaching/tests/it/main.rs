@@ -1,4 +1,4 @@
-//! The tests of `synod-teaching`. Those in `grading` build submissions, and need the feature `grading-tests`.
+//! The tests of `synod-teaching`. Those in `grading` build submissions, and are slow.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -15,7 +15,7 @@ mod moved;
 mod export;
 mod formats;
 mod hand_ins;
-#[cfg(all(feature = "grading-tests", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 mod grading;
 
 /// Returns an empty folder for one test.

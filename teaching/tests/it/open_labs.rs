@@ -42,7 +42,7 @@ mod grading {
     use serde_json::Value;
     use synod_tests_child::Program;
 
-    use crate::{command, ended, folder, grading::is_due, lab};
+    use crate::{command, ended, folder, lab};
 
     const SCHEDULES: [&str; 3] = ["safe_elections", "safe_commits", "safe_requests"];
 
@@ -119,9 +119,6 @@ mod grading {
 
     #[test]
     fn a_raft_with_five_bugs_loses_points_for_each_of_them() {
-        if !is_due("open-raft") {
-            return;
-        }
         let (student, grade) = Student::graded("open-five-bugs", &read("five_bugs.py"));
         assert!(grade["points"].as_u64() <= Some(80), "{grade:#}");
         assert!(grade.to_string().contains("n0 acts as the leader"), "{grade:#}");
@@ -134,9 +131,6 @@ mod grading {
 
     #[test]
     fn wrong_rafts_lose_points_and_unusual_ones_keep_them() {
-        if !is_due("open-raft") {
-            return;
-        }
         let (student, _) = Student::graded("open-cases", "");
         // The three parts with random faults would double the time of this test.
         let keeps = [&SCHEDULES[..], &["serves", "a_majority_is_enough", "efficient"]].concat();

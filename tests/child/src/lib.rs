@@ -6,7 +6,7 @@
 use std::{
     env,
     ffi::OsStr,
-    io::{BufRead, BufReader, Read, Write},
+    io::{BufRead, BufReader, Read},
     mem,
     path::Path,
     process::{self, Command, ExitStatus, Output, Stdio},
@@ -29,28 +29,13 @@ const NOT_INHERITED: &[&str] = &[
     "NO_COLOR",
     "CLICOLOR",
     "CARGO_TERM_",
+    // The build script of `ring` watches these two, so a child `cargo` would compile it again.
+    "CARGO_PKG_",
+    "CARGO_MANIFEST_",
     "COLUMNS",
     "LINES",
     "BASH_ENV",
 ];
-
-/// Chooses the size of a slow test: `short` for plain `cargo test`, and `long` if `SYNOD_LONG_TESTS` is set.
-///
-/// The test adds its name to the file that `SYNOD_SHORT_TESTS` names. CI runs the long forms by these names, and checks that each
-/// has run, so call this from the test's own thread.
-pub fn short_or_long<T>(short: T, long: T) -> T {
-    note_name();
-    if env::var_os("SYNOD_LONG_TESTS").is_some() { long } else { short }
-}
-
-fn note_name() {
-    let Some(path) = env::var_os("SYNOD_SHORT_TESTS") else { return };
-    let line = format!("{}\n", thread::current().name().unwrap_or("(a thread without a name)"));
-    let file = std::fs::OpenOptions::new().create(true).append(true).open(path);
-    // One write keeps the line whole when several tests append at once.
-    file.and_then(|mut file| file.write_all(line.as_bytes()))
-        .expect("SYNOD_SHORT_TESTS names a writable file");
-}
 
 /// A command line. The methods that configure it are those of [`Command`].
 #[derive(Debug)]
@@ -81,7 +66,7 @@ impl Program {
     /// Runs the test of this name in a new process of the current test program.
     pub fn test(name: &str) -> Program {
         let mut test = Program::new(env::current_exe().expect("the test program has a path"));
-        test.args(["--exact", name, "--nocapture"]);
+        test.args(["--exact", name, "--include-ignored", "--nocapture"]);
         test
     }
 

@@ -1,6 +1,6 @@
 //! The shared tests of trace validation: an algorithm's runs are behaviours of its spec, and corrupted copies are not.
 //!
-//! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla …_conform` validates that many runs.
+//! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla …_conform -- --include-ignored` validates that many runs.
 use std::{cell::RefCell, collections::BTreeMap, env, time::Duration};
 
 use serde_json::{Value as Json, json};

@@ -24,7 +24,7 @@ use build_dir::Build;
 use manifests::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "2cd2620";
+const RELEASE: &str = "ef1412c";
 
 fn main() -> ExitCode {
     command::exit(run().map(|()| ExitCode::SUCCESS))

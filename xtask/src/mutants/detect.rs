@@ -167,10 +167,9 @@ impl<'a> Bench<'a> {
     fn test(&mut self, built: &Built, name: &str) -> Result<Ended> {
         let package = built.manifest_path.parent().context("a manifest lies in a folder")?;
         let mut test = Command::new(&built.executable);
-        test.args(["--exact", name, "--color", "never"])
+        test.args(["--exact", name, "--include-ignored", "--color", "never"])
             .current_dir(package)
-            .env("CARGO_MANIFEST_DIR", package)
-            .env("SYNOD_LONG_TESTS", "1");
+            .env("CARGO_MANIFEST_DIR", package);
         // Property tests get the same cases in each run, and neither keep nor shrink the one that fails.
         test.env("PROPTEST_RNG_SEED", "1").env("PROPTEST_DISABLE_FAILURE_PERSISTENCE", "1");
         self.run(test.env("PROPTEST_MAX_SHRINK_ITERS", "0"))

@@ -13,8 +13,25 @@ fn a_sweep_of_two_phase_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_two_phase_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Commit<TwoPhase>>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_two_phase_are_as_pinned() {
     checks::scopes_are_as_pinned::<Commit<TwoPhase>>(include_str!("../../scopes/2pc.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_two_phase_holds() {
+    checks::smallest_scope_holds::<Commit<TwoPhase>>(include_str!("../../scopes/2pc.toml"));
+}
+
+#[test]
+fn stateright_finds_the_pinned_count_of_two_phase() {
+    checks::stateright_finds_the_pinned_count::<Commit<TwoPhase>>(include_str!("../../scopes/2pc.toml"));
 }
 
 #[test]
@@ -23,8 +40,20 @@ fn a_sweep_of_three_phase_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_three_phase_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Commit<ThreePhase>>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_three_phase_are_as_pinned() {
     checks::scopes_are_as_pinned::<Commit<ThreePhase>>(include_str!("../../scopes/3pc.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_three_phase_holds() {
+    checks::smallest_scope_holds::<Commit<ThreePhase>>(include_str!("../../scopes/3pc.toml"));
 }
 
 #[test]
@@ -33,8 +62,20 @@ fn a_sweep_of_paxos_commit_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_paxos_commit_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Commit<PaxosCommit>>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_paxos_commit_are_as_pinned() {
     checks::scopes_are_as_pinned::<Commit<PaxosCommit>>(include_str!("../../scopes/paxos-commit.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_paxos_commit_holds() {
+    checks::smallest_scope_holds::<Commit<PaxosCommit>>(include_str!("../../scopes/paxos-commit.toml"));
 }
 
 /// The search finds the classic counterexample by itself: one side pre-commits and commits, and the other aborts.

@@ -6,7 +6,6 @@ use synod_atomic_commit_lab::atomic_commit::{Commit, CommitProtocol};
 use synod_lab_checks::{config, run, size};
 use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
 use synod_simulator::{Action, Fault, Moment, Scenario, Who};
-use synod_tests_child::short_or_long;
 
 const DOWN: NodeId = NodeId(3);
 const SECOND: Duration = Duration::from_secs(1);
@@ -27,7 +26,7 @@ impl<N: Node> Observer<N> for Sent {
 }
 
 fn costs_the_same_at_the_end<P: CommitProtocol>() {
-    let spans = short_or_long(2, 6);
+    let spans = 6;
     let crash = Action::new(Fault::Crash, SECOND * 60..SECOND * 60).who(Who::Node(DOWN));
     let scenario = Scenario::new("one is down").at(Moment::After(SECOND), [crash]);
     let mut config = config::<Commit<P>>(7, &size(5, 1_000_000, 10 * spans + 1), &[]).with_scenario(scenario);

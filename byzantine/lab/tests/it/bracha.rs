@@ -9,8 +9,20 @@ fn a_sweep_of_bracha_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_bracha_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Bracha>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_bracha_are_as_pinned() {
     checks::scopes_are_as_pinned::<Bracha>(include_str!("../../scopes/bracha.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_bracha_holds() {
+    checks::smallest_scope_holds::<Bracha>(include_str!("../../scopes/bracha.toml"));
 }
 
 #[test]

@@ -9,8 +9,20 @@ fn a_sweep_of_pbft_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_pbft_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Pbft>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_pbft_are_as_pinned() {
     checks::scopes_are_as_pinned::<Pbft>(include_str!("../../scopes/pbft.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_pbft_holds() {
+    checks::smallest_scope_holds::<Pbft>(include_str!("../../scopes/pbft.toml"));
 }
 
 #[test]

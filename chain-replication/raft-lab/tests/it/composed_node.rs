@@ -15,7 +15,6 @@ use synod_protocol::{
     by_hand::alone::{self, survives},
 };
 use synod_raft::{self as raft, AppendEntries, LastLog, Outcome, Payload, RaftMessage, Term};
-use synod_tests_child::short_or_long;
 
 /// Generates small numbers, so that messages collide, and numbers close to overflow.
 fn number() -> impl Strategy<Value = u64> + Clone {
@@ -152,7 +151,7 @@ fn whatever() -> impl Strategy<Value = Whatever> {
 const FOUND_OUT: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(short_or_long(64, 512)))]
+    #![proptest_config(ProptestConfig::with_cases(512))]
 
     /// Tests three masters with a chain of two, and one master with a chain of one. For any messages, timers and requests, each action
     /// writes one record, terms and epochs never decrease, and the disk matches the memory.

@@ -169,7 +169,7 @@ fn serve(name: &str, check: &Check, options: &Options, address: SocketAddr) -> R
 #[cfg(not(feature = "stateright"))]
 fn serve(name: &str, _: &Check, _: &Options, _: SocketAddr) -> Result<(), Failure> {
     Err(Failure::usage(anyhow::anyhow!(
-        "--explore: this program was built without stateright; use `cargo x check {name}`"
+        "--explore: this program was built without stateright; use `cargo run -- check {name} --explore` in a checkout"
     )))
 }
 

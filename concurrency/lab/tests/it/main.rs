@@ -9,8 +9,20 @@ fn a_sweep_of_supervisor_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_supervisor_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Supervisor>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_supervisor_are_as_pinned() {
     checks::scopes_are_as_pinned::<Supervisor>(include_str!("../../scopes/supervisor.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_supervisor_holds() {
+    checks::smallest_scope_holds::<Supervisor>(include_str!("../../scopes/supervisor.toml"));
 }
 
 #[test]

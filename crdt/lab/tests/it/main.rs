@@ -10,6 +10,23 @@ fn a_sweep_of_crdt_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_crdt_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Crdt>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_crdt_are_as_pinned() {
     checks::scopes_are_as_pinned::<Crdt>(include_str!("../../scopes/crdt.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_crdt_holds() {
+    checks::smallest_scope_holds::<Crdt>(include_str!("../../scopes/crdt.toml"));
+}
+
+#[test]
+fn stateright_finds_the_pinned_count_of_crdt() {
+    checks::stateright_finds_the_pinned_count::<Crdt>(include_str!("../../scopes/crdt.toml"));
 }

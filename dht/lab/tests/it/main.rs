@@ -15,8 +15,20 @@ fn a_sweep_of_chord_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_chord_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Chord>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_chord_are_as_pinned() {
     checks::scopes_are_as_pinned::<Chord>(include_str!("../../scopes/chord.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_chord_holds() {
+    checks::smallest_scope_holds::<Chord>(include_str!("../../scopes/chord.toml"));
 }
 
 /// The clients' history stays linearizable, although the ring is split permanently.

@@ -2,7 +2,6 @@
 use std::{collections::BTreeMap, fs, time::Duration};
 
 use synod_lab_library::{Boot, Cluster, Io, Library, Membership};
-use synod_tests_child::short_or_long;
 
 use crate::{fails, folder, holds, swept};
 
@@ -77,7 +76,7 @@ fn a_detector_that_sees_nobody_does_not_pass() {
 #[test]
 fn nodes_that_are_cut_off_must_be_given_up() {
     let cluster = cluster(Bug::ListsEverybody).shrinking_for(Duration::ZERO).keeping_failures_in(folder());
-    for seed in 0..short_or_long(3, 12) {
+    for seed in 0..12 {
         let _ = fs::remove_dir_all(folder());
         let report = cluster.try_sweep(seed..seed + 1).expect_err("the members were not checked");
         assert!(report.contains("Members are the live nodes violated"), "{report}");

@@ -12,6 +12,23 @@ fn a_sweep_of_mapreduce_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_mapreduce_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<MapReduce>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_mapreduce_are_as_pinned() {
     checks::scopes_are_as_pinned::<MapReduce>(include_str!("../../scopes/mapreduce.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_mapreduce_holds() {
+    checks::smallest_scope_holds::<MapReduce>(include_str!("../../scopes/mapreduce.toml"));
+}
+
+#[test]
+fn stateright_finds_the_pinned_count_of_mapreduce() {
+    checks::stateright_finds_the_pinned_count::<MapReduce>(include_str!("../../scopes/mapreduce.toml"));
 }

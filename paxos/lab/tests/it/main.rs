@@ -13,13 +13,36 @@ fn a_sweep_of_paxos_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_paxos_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Paxos>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_paxos_are_as_pinned() {
     checks::scopes_are_as_pinned::<Paxos>(include_str!("../../scopes/paxos.toml"));
 }
 
 #[test]
+fn the_smallest_scope_of_paxos_holds() {
+    checks::smallest_scope_holds::<Paxos>(include_str!("../../scopes/paxos.toml"));
+}
+
+#[test]
+fn stateright_finds_the_pinned_count_of_paxos() {
+    checks::stateright_finds_the_pinned_count::<Paxos>(include_str!("../../scopes/paxos.toml"));
+}
+
+#[test]
 fn a_sweep_of_multi_paxos_holds() {
     checks::sweep_holds::<MultiPaxos>();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_multi_paxos_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<MultiPaxos>();
 }
 
 /// A disk holds a large snapshot in its short form, and a boot checks the expansion.
@@ -34,8 +57,14 @@ fn small_thresholds_take_the_paths_of_a_large_state_also_for_clients_with_deadli
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_scopes_of_multi_paxos_are_as_pinned() {
     checks::scopes_are_as_pinned::<MultiPaxos>(include_str!("../../scopes/multipaxos.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_multi_paxos_holds() {
+    checks::smallest_scope_holds::<MultiPaxos>(include_str!("../../scopes/multipaxos.toml"));
 }
 
 #[test]

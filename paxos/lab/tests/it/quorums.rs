@@ -8,7 +8,6 @@ use synod_paxos::{QuorumSizes, multi};
 use synod_paxos_lab::multi_paxos::MultiPaxos;
 use synod_protocol::NodeId;
 use synod_simulator::{ClientCall, Config, Fault, Tolerance};
-use synod_tests_child::short_or_long;
 
 /// Runs five servers with these settings, and fails on a violation. Returns how often the acceptors changed.
 fn changes(config: &Config, node: multi::Config) -> usize {
@@ -44,7 +43,7 @@ fn acceptors_change_under_all_faults() {
 #[test]
 fn flexible_quorums_under_all_faults() {
     for (phase_1, phase_2) in [(4, 2), (2, 4)] {
-        for seed in 0..short_or_long(3, 20) {
+        for seed in 0..20 {
             let mut config = config::<MultiPaxos>(seed, &size(5, 500, 15), &Fault::DEFAULT);
             config.tolerance = Tolerance { needed: Some(4), ..Tolerance::default() };
             changes(&config, multi::Config { quorums: QuorumSizes { phase_1, phase_2 }, ..cut_often() });

@@ -11,8 +11,20 @@ fn a_sweep_of_abd_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_abd_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Abd>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_abd_are_as_pinned() {
     checks::scopes_are_as_pinned::<Abd>(include_str!("../../scopes/abd.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_abd_holds() {
+    checks::smallest_scope_holds::<Abd>(include_str!("../../scopes/abd.toml"));
 }
 
 #[test]
@@ -21,6 +33,18 @@ fn a_sweep_of_dynamo_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_dynamo_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Dynamo>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_dynamo_are_as_pinned() {
     checks::scopes_are_as_pinned::<Dynamo>(include_str!("../../scopes/dynamo.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_dynamo_holds() {
+    checks::smallest_scope_holds::<Dynamo>(include_str!("../../scopes/dynamo.toml"));
 }

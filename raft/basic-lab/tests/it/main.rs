@@ -9,8 +9,20 @@ fn a_sweep_of_basic_raft_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_basic_raft_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<BasicRaft>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_basic_raft_are_as_pinned() {
     checks::scopes_are_as_pinned::<BasicRaft>(include_str!("../../scopes/basic-raft.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_basic_raft_holds() {
+    checks::smallest_scope_holds::<BasicRaft>(include_str!("../../scopes/basic-raft.toml"));
 }
 
 #[test]

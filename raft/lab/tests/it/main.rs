@@ -11,8 +11,25 @@ fn a_sweep_of_raft_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_raft_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<FullRaft>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_raft_are_as_pinned() {
     checks::scopes_are_as_pinned::<FullRaft>(include_str!("../../scopes/raft.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_raft_holds() {
+    checks::smallest_scope_holds::<FullRaft>(include_str!("../../scopes/raft.toml"));
+}
+
+#[test]
+fn stateright_finds_the_pinned_count_of_raft() {
+    checks::stateright_finds_the_pinned_count::<FullRaft>(include_str!("../../scopes/raft.toml"));
 }
 
 #[test]

@@ -4,13 +4,12 @@ use synod_raft_lab::raft::Raft;
 use synod_simulator::Fault;
 
 use synod_lab_checks::{complaint, complaints, config, run, seeds, size};
-use synod_tests_child::short_or_long;
 
 /// Runs five nodes under all faults. The runs are shorter than those of `synod run`, unless many seeds are requested.
 #[test]
 fn raft_holds_under_all_faults() {
     let size = if seeds().is_some() { RunDefaults::default() } else { size(5, 1_000, 25) };
-    holds(seeds().unwrap_or(short_or_long(8, 60)), |seed| {
+    holds(seeds().unwrap_or(60), |seed| {
         complaint::<Raft>(&run::<Raft>(&config::<Raft>(seed, &size, &Fault::DEFAULT), &mut ()))
     });
 }

@@ -11,8 +11,20 @@ fn a_sweep_of_rpc_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_rpc_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<RemoteCalls>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_rpc_are_as_pinned() {
     checks::scopes_are_as_pinned::<RemoteCalls>(include_str!("../../scopes/rpc.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_rpc_holds() {
+    checks::smallest_scope_holds::<RemoteCalls>(include_str!("../../scopes/rpc.toml"));
 }
 
 #[test]

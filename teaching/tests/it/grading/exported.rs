@@ -12,6 +12,7 @@ use super::{grade, in_project, solution, solutions::variant};
 use crate::{ended, folder, lab};
 
 #[test]
+#[ignore = "slow"]
 fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
     let here = folder("classroom");
     assert_eq!(lab(&here, "export ping overload --no-hints -o template").0, Some(0));
@@ -34,6 +35,7 @@ fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_debugger_and_the_timeline_show_the_students_code() {
     let here = folder("play");
     assert_eq!(lab(&here, "start swim .").0, Some(0));

@@ -2,7 +2,6 @@
 use std::{fs, path::Path};
 
 use serde::Deserialize;
-use synod_teaching::{Checkout, Desk, DeskOptions, Project, Submission};
 
 #[derive(Deserialize)]
 struct Cases {
@@ -52,12 +51,15 @@ pub(super) fn variant(folder: &str, name: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "grading-tests")]
 fn only_right_solutions_get_all_points_and_unsafe_ones_get_less_than_harmless_ones() {
+    use synod_teaching::{Checkout, Desk, DeskOptions, Project, Submission};
+
     let (checkout, mut found) = (Checkout::open(None).unwrap(), 0);
     for lab in checkout.labs().unwrap() {
         let all = [solutions(&lab.name), solutions(&format!("{}-2", lab.name))].concat();
         found += all.len();
-        if all.is_empty() || !super::is_due(&lab.name) {
+        if all.is_empty() {
             continue;
         }
         let project = Project::cut(&checkout, &lab).unwrap();

@@ -13,7 +13,7 @@ pub(super) fn target(flag: &Option<Option<String>>) -> Result<Option<Target>, Fa
     match flag {
         None => Ok(None),
         Some(_) => Err(Failure::usage(anyhow!(
-            "--otlp: this program was built without the exporter; `cargo x run NAME --otlp` builds one that has it"
+            "--otlp: this program was built without the exporter; in a checkout, use `cargo run -- run NAME --otlp`"
         ))),
     }
 }

@@ -14,8 +14,20 @@ fn a_sweep_of_saga_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_saga_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Saga>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_saga_are_as_pinned() {
     checks::scopes_are_as_pinned::<Saga>(include_str!("../../../scopes/saga.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_saga_holds() {
+    checks::smallest_scope_holds::<Saga>(include_str!("../../../scopes/saga.toml"));
 }
 
 /// The sweep counts anomalies instead of failing, so only this test and the next notice if marks stop giving isolation.

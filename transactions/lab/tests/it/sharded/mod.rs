@@ -19,8 +19,20 @@ fn a_sweep_of_sharded_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_sharded_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Sharded>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_sharded_are_as_pinned() {
     checks::scopes_are_as_pinned::<Sharded>(include_str!("../../../scopes/sharded.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_sharded_holds() {
+    checks::smallest_scope_holds::<Sharded>(include_str!("../../../scopes/sharded.toml"));
 }
 
 /// Three groups of three servers, led by n1, n4 and n7. Shard 0 is in g1. A snapshot is always due, if a test fires its timer.

@@ -12,8 +12,20 @@ fn a_sweep_of_spanner_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_long_sweep_of_spanner_reaches_every_goal() {
+    checks::sweep_reaches_every_goal::<Spanner>();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_scopes_of_spanner_are_as_pinned() {
     checks::scopes_are_as_pinned::<Spanner>(include_str!("../../../scopes/spanner.toml"));
+}
+
+#[test]
+fn the_smallest_scope_of_spanner_holds() {
+    checks::smallest_scope_holds::<Spanner>(include_str!("../../../scopes/spanner.toml"));
 }
 
 #[test]

@@ -1,0 +1,98 @@
+//! Runs the README's `console` blocks, section by section. Its `sh` blocks need Java or Jaeger, or are steps of CI themselves.
+use std::{fs, path::Path, time::Duration};
+
+use synod_tests_child::{Child, Program};
+
+use crate::{
+    folder, has, own,
+    pages::{compare, examples, mistakes, read, run},
+    program,
+};
+
+const FAULT_INJECTION: &str = "Test with fault injection";
+const LAB: &str = "Do a course lab";
+const CLUSTER: &str = "Run a real cluster";
+
+#[test]
+fn the_model_checks_print_what_is_shown_and_commit_an_entry() {
+    let mut rest = read("README.md");
+    for heading in [FAULT_INJECTION, LAB, CLUSTER] {
+        rest = rest.replace(&section(heading), "");
+    }
+    let mistakes = mistakes(&folder("readme"), &rest);
+    assert!(mistakes.is_empty(), "\n{}", mistakes.join("\n\n"));
+    let line = |start| rest.lines().find(|line| line.trim().starts_with(start)).expect(start);
+    has(line("sometimes"), "a command is committed");
+    assert!(!line("never fired").contains('…') && !line("never fired").contains("Commit"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_short_test_fails_as_shown() {
+    let [(command, shown)] = commands(FAULT_INJECTION);
+    // A saved failure would be replayed, and not found anew.
+    let forget = || fs::remove_dir_all(own("../tests/synod-failures"));
+    let _ = forget();
+    cargo_fails(Program::shell(&command).current_dir(own("..")), &command, &shown);
+    forget().expect("the failure was saved");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_first_lab_says_what_to_write() {
+    let [start, (command, shown)] = commands(LAB);
+    let checkout = folder("readme-lab").join("checkout");
+    fs::create_dir(&checkout).unwrap();
+    succeeds(&checkout, &start);
+    let mut shell = Program::shell(&command);
+    // The grader's tests build the library in the same folder.
+    let builds = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs").join("target");
+    shell.env("CARGO_BUILD_BUILD_DIR", builds).env("CARGO_TARGET_DIR", "target");
+    cargo_fails(shell.current_dir(checkout), &command, &shown);
+}
+
+/// This is the quick tier's smoke test of real nodes.
+#[test]
+fn a_real_cluster_stores_a_value() {
+    let [(start, _), put, get] = commands(CLUSTER);
+    let here = folder("readme-cluster");
+    let port = synod_runtime::free_ports(103).expect("there are ports");
+    let line = start.strip_prefix("synod ").expect("it starts the program");
+    let _cluster = Cluster(program(&here, &format!("{line} --port {port} --for 5m")).start());
+    let log = || fs::read_to_string(here.join("synod-cluster/n1.log")).ok();
+    crate::nodes::eventually("a node listens", || log().filter(|log| log.contains("listens on")));
+    for (command, shown) in [put, get] {
+        succeeds(&here, &(format!("{command} --timeout 60s"), shown));
+    }
+}
+
+/// `synod cluster` stops its nodes only if it is not killed.
+struct Cluster(Child);
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        self.0.signal(&["TERM"]);
+        self.0.ends_in_time();
+    }
+}
+
+fn section(heading: &str) -> String {
+    read("README.md").split("\n## ").find(|it| it.starts_with(heading)).expect(heading).to_owned()
+}
+
+/// Returns each command of a section, with the output that is shown below it.
+fn commands<const N: usize>(heading: &str) -> [(String, String); N] {
+    examples(&section(heading)).try_into().expect("the test runs each command of the section")
+}
+
+fn succeeds(here: &Path, (command, shown): &(String, String)) {
+    let code = run(here, command, &format!("{shown}…")).unwrap_or_else(|why| panic!("{why}"));
+    assert_eq!(code, Some(0), "{command}");
+}
+
+/// The limit allows for a build from cold.
+fn cargo_fails(shell: &mut Program, command: &str, shown: &str) {
+    let output = shell.limit(Duration::from_secs(1_800)).output();
+    let code = compare(command, &output, &format!("…\n{shown}…")).unwrap_or_else(|why| panic!("{why}"));
+    assert_ne!(code, Some(0), "{command}");
+}
