@@ -56,6 +56,7 @@ fn file<'a>(report: &'a Report, ending: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
     let (tally, report) = &*DOOMED;
     let text = plain(&report.lines);
@@ -121,6 +122,7 @@ fn a_history_that_nothing_explains_is_shrunk() {
 
 /// A liveness violation depends on timing.
 #[test]
+#[ignore = "slow"]
 fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
     let (_, report) = found::<Lazy>(2);
     let (found, text) = (report.counterexample(), plain(&report.lines));
@@ -227,6 +229,7 @@ fn a_counterexample_is_walked_through_to_and_fro() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_padded_counterexample_is_shrunk_again() {
     let (_, report) = &*DOOMED;
     let subject = Subject::of::<Doomed>();

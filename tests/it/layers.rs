@@ -9,6 +9,7 @@ use crate::files::{File, files};
 type Sources = BTreeMap<String, String>;
 
 #[test]
+#[ignore = "slow"]
 fn the_modules_of_the_lab_have_no_cycle() {
     let below = |file: File| Some((file.path.strip_prefix("lab/core/src/")?.to_owned(), file.text));
     let sources: Sources = files().into_iter().filter(File::is_rust).filter_map(below).collect();

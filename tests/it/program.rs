@@ -44,12 +44,14 @@ fn the_program_has_the_algorithms_that_it_was_given() {
 
 /// The tests of this crate make their configurations themselves.
 #[test]
+#[ignore = "slow"]
 fn the_runs_of_these_tests_are_those_of_the_program() {
     let said = json(&folder("config"), "run raft --seed 7 --files none", 0);
     assert_eq!(said["config"], json!(config::<Raft>(7, &RunDefaults::default(), &Fault::DEFAULT)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_ends_the_run_and_says_how_to_see_it_again() {
     let here = folder("violated");
     let (text, _) = synod(&here, "run doomed --seed 7", 1);
@@ -94,6 +96,7 @@ fn what_a_check_finds_can_be_replayed() {
 
 /// The first run of a process gets a request that no later one does, so it differs from a repetition with either event queue.
 #[test]
+#[ignore = "slow"]
 fn the_doctor_finds_a_leak() {
     let here = folder("leaky");
     let document = json(&here, "doctor --determinism --algorithm leaky --seeds 3..5", 1);
@@ -110,6 +113,7 @@ fn the_doctor_finds_a_leak() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_doctor_finds_what_differs_from_process_to_process_and_the_event_that_shows_it() {
     let (text, _) = synod(&folder("restless"), "doctor --determinism --algorithm restless --seeds 3..4", 1);
     for said in [
@@ -124,6 +128,7 @@ fn the_doctor_finds_what_differs_from_process_to_process_and_the_event_that_show
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_counterexample_that_was_harmed_is_refused() {
     let here = folder("harmed");
     synod(&here, "sweep doomed --seeds 0..40 --jobs 2 --out .", 1);

@@ -95,16 +95,19 @@ fn every_client_is_answered<P: Protocol>() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_client_of_two_phase_commit_is_answered() {
     every_client_is_answered::<TwoPhase>();
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_client_of_three_phase_commit_is_answered() {
     every_client_is_answered::<ThreePhase>();
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_client_of_paxos_commit_is_answered() {
     every_client_is_answered::<PaxosCommit>();
 }

@@ -199,6 +199,7 @@ fn explored<P: Protocol>(nodes: u32, participants: u64, life: Option<u32>, due: 
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_single_crash_blocks_paxos_commit() {
     let explored = |nodes, participants| explored::<PaxosCommit>(nodes, participants, None, |_, _| 0);
     assert_eq!(explored(3, 1), Explored { states: 282, blocked: 0, committed_without: 0 });

@@ -249,16 +249,19 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn two_phase_stands(actions in actions(two_phase_message())) {
         stands::<two_phase::TwoPhase>(actions)?;
     }
 
     #[test]
+    #[ignore = "slow"]
     fn three_phase_stands(actions in actions(three_phase_message())) {
         stands::<three_phase::ThreePhase>(actions)?;
     }
 
     #[test]
+    #[ignore = "slow"]
     fn paxos_commit_stands(actions in actions(paxos_commit_message())) {
         stands::<paxos_commit::PaxosCommit>(actions)?;
     }

@@ -20,6 +20,7 @@ use synod_atomic_commit::{
 use synod_protocol::{Caller, ClientId, Durable, Effect, Effects, Input, NodeId, Time};
 
 #[test]
+#[ignore = "slow"]
 fn published_counts_come_from_the_code() {
     assert_eq!(projected(3), 288);
     assert_eq!(projected(5), 8_832);

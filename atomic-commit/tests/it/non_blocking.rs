@@ -100,6 +100,7 @@ fn no_crash_blocks_three_phase_commit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_crash_blocks_paxos_commit() {
     let ends = ends::<PaxosCommit>(Run::asking(&Transaction(ops())), &["Lead", "Doubt"]);
     assert_eq!(ends.blocked, 0, "{ends:?}");

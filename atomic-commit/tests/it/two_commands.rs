@@ -274,6 +274,7 @@ proptest! {
     /// Each is all or nothing and takes effect at most once, whatever is lost, repeated and late, in whatever order its client uses
     /// numbers, and no participant stays in doubt.
     #[test]
+    #[ignore = "slow"]
     fn each_is_all_or_nothing(commands in commands(), actions in actions()) {
         let under = |number: u64, what: usize| {
             let of = |op: &MicroOp| match op {

@@ -66,6 +66,7 @@ proptest! {
 
     /// Integrity and the two orders are checked at each step, and agreement at the end.
     #[test]
+    #[ignore = "slow"]
     fn guarantees_hold_in_any_run(steps in prop::collection::vec(step(), 0..60)) {
         for guarantee in ALL {
             let mut group = group(guarantee);

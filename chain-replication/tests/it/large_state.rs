@@ -53,6 +53,7 @@ fn no_record_has_much_more_than_a_piece() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_transfer_survives_losses_copies_and_restarts() {
     for restarts in [None, Some(1), Some(2)] {
         let mut cluster = joining(1);
@@ -104,6 +105,7 @@ fn a_server_keeps_its_state_while_the_chain_is_too_short_to_answer() {
 
 /// n2 has all pieces, but n1 restarts before it hears that, and has lost the update that n2 lacks. The ack arrives late or never.
 #[test]
+#[ignore = "slow"]
 fn a_tail_that_restarts_after_the_last_piece_sends_pieces_again() {
     for is_lost in [false, true] {
         let mut cluster = joining(1);

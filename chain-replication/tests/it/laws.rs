@@ -92,6 +92,7 @@ proptest! {
     /// Head, middle, tail, master and a chain of one, in all three modes: they answer or ignore any input from any sender; each action
     /// writes one record, and the disk says what the memory says.
     #[test]
+    #[ignore = "slow"]
     fn nothing_makes_a_node_panic(
         id in 1..5u32,
         alone in any::<bool>(),

@@ -14,6 +14,7 @@ fn every_place_of_a_chain_is_lost_and_made_up_for() {
 
 /// A master that leads is lost or cut off, again and again.
 #[test]
+#[ignore = "slow"]
 fn a_chain_lives_on_under_masters_that_come_and_go() {
     let here = folder("chain-masters");
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/chain-masters.toml");

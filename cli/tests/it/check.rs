@@ -54,6 +54,7 @@ fn only_what_is_promised_is_said_to_hold() {
 
 /// The path to an event is drawn, and can be played again like a counterexample.
 #[test]
+#[ignore = "slow"]
 fn the_way_to_an_event_is_shown() {
     let folder = folder("check-shown");
     let boot = "check raft --scope boot --nodes 3 --out o";
@@ -69,6 +70,7 @@ fn the_way_to_an_event_is_shown() {
 
 /// The first scope of Raft has no clients. Its report names a scope that has some, and so does the warning for a budget with calls.
 #[test]
+#[ignore = "slow"]
 fn a_scope_without_calls_names_one_that_has_some() {
     let folder = folder("check-next");
     let output = exits(&folder, "check raft --budget crashes=0,requests=1", 0);

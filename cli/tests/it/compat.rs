@@ -67,6 +67,7 @@ fn histories_of_version_0_1_are_judged_as_they_were() {
 
 /// The beginning of a trace of each algorithm: its configuration, and its steps.
 #[test]
+#[ignore = "slow"]
 fn traces_of_version_0_1_are_read() {
     let here = files("compat-trace");
     for name in ["raft", "paxos", "multipaxos", "2pc", "3pc", "paxos-commit", "chain", "craq", "chain-raft"] {

@@ -2,6 +2,7 @@
 use crate::{copy, exits, folder, has, own, prints, read_file, synod, write_file};
 
 #[test]
+#[ignore = "slow"]
 fn an_answer_with_another_value_is_rejected_at_its_step() {
     let here = folder("conform-answer");
     let run = "run raft --nodes 3 --seed 3 --ops 20 --sim-time 2s --faults none --out . --whole";
@@ -20,6 +21,7 @@ fn an_answer_with_another_value_is_rejected_at_its_step() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_phase_commit_with_late_messages_is_beyond_its_spec() {
     let here = folder("conform-late");
     synod(&here, "run 3pc --seed 1 --ops 100 --sim-time 5s --faults delay --out . --whole");
@@ -31,6 +33,7 @@ fn three_phase_commit_with_late_messages_is_beyond_its_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_traces_of_a_release_conform() {
     let here = folder("conform-compat");
     copy(&own("tests/compat"), &here);

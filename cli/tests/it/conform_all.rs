@@ -6,6 +6,7 @@ use crate::{folder, prints, read_file, write_file};
 
 /// The run has the algorithm's usual faults. In the corrupted copy, messages arrive that no node has sent.
 #[test]
+#[ignore = "slow"]
 fn a_run_of_each_algorithm_is_accepted_and_a_corrupted_copy_is_rejected() {
     for entry in ALGORITHMS.iter().filter(|entry| entry.spec.is_some()) {
         let name = entry.name();

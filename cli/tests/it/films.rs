@@ -28,6 +28,7 @@ fn the_pictures_in_the_documentation_are_what_the_code_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_verb_that_finds_something_films_it() {
     let here = folder("films");
     let is_film = |name: &str| {
@@ -57,6 +58,7 @@ fn without_a_violation_there_is_no_film_of_one() {
 
 #[cfg(feature = "spec")]
 #[test]
+#[ignore = "slow"]
 fn a_model_that_breaks_has_a_film() {
     let here = folder("spec");
     let output = exits(&here, "spec raft --cfg wit_two_leaders --html film.html --svg film.svg --json", 0);

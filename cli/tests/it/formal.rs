@@ -21,6 +21,7 @@ fn report(here: &Path, line: &str) -> (i32, Value) {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn the_pages_show_what_their_commands_print() {
     use crate::pages::{examples, read, run};
     let (here, mut count) = (with_models("formal-pages"), 0);
@@ -104,6 +105,7 @@ fn mistakes_are_named_with_their_place() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_with_crashes_fit_the_net_and_an_altered_run_does_not() {
     let here = folder("formal-replay");
     let faults = "crash,crash-loop,disk,duplication,loss";

@@ -132,6 +132,7 @@ const HISTORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/histories");
 const OF_RUST: [&str; 8] = ["u64", "i64", "struct ", "Scalar(", "Keyword(", "Vector(", "Some(", "Err("];
 
 #[test]
+#[ignore = "slow"]
 fn each_history_gets_its_answer() {
     let mut wrong = Vec::new();
     for (line, code, said) in CASES {
@@ -148,6 +149,7 @@ fn each_history_gets_its_answer() {
 
 /// Every file has a case; the same file gzipped, with a byte order mark, in UTF-16 or with the line ends of Windows gets the same answer.
 #[test]
+#[ignore = "slow"]
 fn however_a_file_was_saved_it_gets_the_same_answer() {
     let here = folder("lin-saved");
     let histories = Path::new(HISTORIES);
@@ -218,6 +220,7 @@ fn a_history_that_begins_in_the_middle_is_recognised() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_value_is_not_repeated() {
     let here = folder("lin-long-value");
     let long = "x".repeat(1_000_000);

@@ -7,6 +7,7 @@ use synod_telemetry::trace_file::Reader;
 use crate::{again, fails, folder, has, report, stderr, stdout, synod, write_file};
 
 #[test]
+#[ignore = "slow"]
 fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
     let here = folder("lectures");
     for name in ALGORITHMS.iter().map(|entry| entry.name()) {
@@ -21,6 +22,7 @@ fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_stories_of_the_quorums_tell_their_ideas() {
     let here = folder("lectures-of-quorums");
     let stale =
@@ -39,6 +41,7 @@ fn the_stories_of_the_quorums_tell_their_ideas() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lecture_takes_other_sizes_and_gives_the_same_bytes_again() {
     let here = folder("lecture-again");
     let first = stdout(&synod(&here, "run chain --lecture --nodes 5 --clients 1 --files none --html a.html"));
@@ -92,6 +95,7 @@ fn check(name: &str, story: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_captions_of_a_lecture_tell_its_idea() {
     // The participants wait for the coordinator.
     check("2pc", &["n2 crashed", "n1 in doubt", "n3 in doubt", "n2 booted", "n2 finds no decision on c1.1"]);
@@ -133,6 +137,7 @@ fn the_captions_of_a_lecture_tell_its_idea() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_printed_story_of_each_lecture_tells_its_algorithm() {
     let here = folder("lecture-stories");
     let story = |name: &str| -> Vec<String> {

@@ -135,6 +135,7 @@ fn what_is_no_history_is_refused() {
 
 /// What `synod run` wrote is linearizable for `synod lin` too, and a changed answer is found.
 #[test]
+#[ignore = "slow"]
 fn a_run_is_judged_again_from_its_file() {
     let here = folder("lin-run");
     synod(&here, &format!("{} --out o", crate::SHORT));

@@ -46,6 +46,7 @@ fn check(here: &Path, text: &str, flags: &str, code: i32, words: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_column_that_changes_the_verdict_is_refused_in_every_format() {
     let here = folder("lin-keys");
     for (rows, with, without) in [(WRONG, 1, 0), (RIGHT, 0, 1)] {
@@ -82,6 +83,7 @@ fn every_mode_refuses_such_a_column() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_column_without_effect_is_ignored() {
     let here = folder("lin-keys-harmless");
     let apart = [("write", "/a", "1"), ("read", "/a", "1"), ("write", "/b", "2"), ("read", "/b", "2")];
@@ -94,6 +96,7 @@ fn a_column_without_effect_is_ignored() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn labels_and_serial_numbers_keep_the_verdict() {
     let here = folder("lin-keys-labels");
     for column in ["node", "leaderNodeId", "request_id", "latency"] {

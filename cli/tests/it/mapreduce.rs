@@ -4,6 +4,7 @@ use std::fs;
 use crate::{exits, fails, folder, has, json_of, program, read_file, stderr, stdout, synod, write_file};
 
 #[test]
+#[ignore = "slow"]
 fn words_are_counted_though_workers_are_killed() {
     let here = folder("mapreduce");
     fs::create_dir(here.join("texts")).expect("it can be made");
@@ -20,6 +21,7 @@ fn words_are_counted_though_workers_are_killed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_cannot_be_done_is_said() {
     let here = folder("mapreduce-nonsense");
     write_file(&here, "text", "a\n");
@@ -44,6 +46,7 @@ fn what_cannot_be_done_is_said() {
 
 /// Two fields are the key, and one decides where it goes: each user's city stands before the user's orders.
 #[test]
+#[ignore = "slow"]
 fn a_job_runs_as_it_was_typed_for_hadoop() {
     let here = folder("mapreduce-hadoop");
     fs::create_dir_all(here.join("in/2024-02")).expect("it can be made");
@@ -66,6 +69,7 @@ fn a_job_runs_as_it_was_typed_for_hadoop() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_not_built_for_hadoop_is_refused_by_name() {
     let here = folder("mapreduce-refused");
     write_file(&here, "text", "a\n");

@@ -6,6 +6,7 @@ use crate::{exits, fails, folder, has, has_all, prints, read_file, stderr, stdou
 const QUICK: &str = "measure raft --seeds 0..3 --faults none --ops 20 --sim-time 1s";
 
 #[test]
+#[ignore = "slow"]
 fn every_format_has_the_same_rows_on_any_number_of_threads() {
     let here = folder("measured");
     let printed = |more: &str| prints(&here, &format!("{QUICK} --over nodes=3,5 {more}"), 0);
@@ -31,6 +32,7 @@ fn every_format_has_the_same_rows_on_any_number_of_threads() {
 
 #[cfg(any(feature = "algorithms", feature = "charts"))]
 #[test]
+#[ignore = "slow"]
 fn a_chart_puts_numbers_on_a_true_axis() {
     let here = folder("measured-axis");
     // Each case has the place of the middle point, as a share of the way from the first to the last.
@@ -86,6 +88,7 @@ pick = [{ do = "pause", who = "all", lasts = "2s" }]
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn over_time_calls_go_on_arriving_while_none_is_answered() {
     let here = folder("measured-over-time");
     write_file(&here, "outage.toml", OUTAGE);
@@ -107,6 +110,7 @@ fn over_time_calls_go_on_arriving_while_none_is_answered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_under_open_loop_load_draws_its_counts_in_the_terminal_and_in_the_film() {
     let here = folder("run-over-time");
     write_file(&here, "outage.toml", OUTAGE);

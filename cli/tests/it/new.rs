@@ -176,6 +176,7 @@ fn the_library_is_taken_from_where_somebody_says() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_project_can_be_written_into_the_empty_folder_that_one_is_in() {
     let here = folder("new-here").join("my-lock");
     fs::create_dir_all(here.join(".git")).expect("a folder can be made");
@@ -204,6 +205,7 @@ fn a_class_is_not_graded_halfway_if_a_compiler_is_missing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
     let here = folder("new-refused");
     fs::create_dir(here.join("mine")).expect("a folder can be made");

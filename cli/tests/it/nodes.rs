@@ -113,6 +113,7 @@ impl Running {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_outlives_all_its_processes_and_one_of_its_disks() {
     let cluster = Cluster::new("nodes-store", 3);
     let start = || [1, 2, 3].map(|id| cluster.start(&format!("--id {id} --tortured")));
@@ -152,6 +153,7 @@ fn the_store_outlives_all_its_processes_and_one_of_its_disks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_cannot_start_says_why() {
     let cluster = Cluster::new("nodes-refused", 2);
     let taken = TcpListener::bind(("127.0.0.1", cluster.port)).expect("the port is free");
@@ -169,6 +171,7 @@ fn a_node_that_cannot_start_says_why() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_ends_the_node_and_loses_nothing() {
     let cluster = Cluster::new("nodes-full", 1);
     // The limit on the size of files is 300 or 600 KiB, as the shell counts.
@@ -187,6 +190,7 @@ fn a_full_disk_ends_the_node_and_loses_nothing() {
 
 /// The folder has a snapshot with one of Raft's in it, and votes, entries and another snapshot of Raft's as records.
 #[test]
+#[ignore = "slow"]
 fn a_data_folder_of_format_1_opens() {
     let cluster = Cluster::new("nodes-compat", 1);
     copy(&own("tests/data-folder"), &cluster.folder.join("n1"));
@@ -198,6 +202,7 @@ fn a_data_folder_of_format_1_opens() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_dashboard_shows_metrics_that_a_node_has() {
     let cluster = Cluster::new("nodes-metrics", 1);
     // Nothing listens at the collector's port, which costs the node nothing.
@@ -218,6 +223,7 @@ fn the_dashboard_shows_metrics_that_a_node_has() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recorded_torture_makes_a_film_and_conforms() {
     let folder = folder("nodes-torture");
     let holds = |line: &str| prints(&folder, line, 0);

@@ -21,6 +21,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "slow"]
 fn flags_that_make_no_sense_are_refused() {
     let here = folder("flags");
     for (line, said) in [
@@ -113,6 +114,7 @@ fn a_scenario_that_makes_no_sense_is_refused_with_its_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_even_cluster_is_warned_about() {
     let output = exits(&folder("even"), "run raft --nodes 4 --seed 1 --ops 30 --sim-time 1s", 0);
     assert!(stderr(&output).starts_with("warning: --nodes 4"), "{}", stderr(&output));
@@ -130,6 +132,7 @@ fn a_folder_that_cannot_be_written_to_is_named_before_the_run() {
 
 /// A failure to write the last file removes the earlier ones.
 #[test]
+#[ignore = "slow"]
 fn nothing_half_written_stays() {
     let here = folder("halfway");
     fs::create_dir_all(here.join("o/trace.jaeger.json.partial")).expect("a folder can be made");
@@ -138,6 +141,7 @@ fn nothing_half_written_stays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_endpoint_that_does_not_answer_spoils_no_run() {
     let port = TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a free port").port();
     let here = folder("deaf");
@@ -156,6 +160,7 @@ fn recorded<A: Conforms>(trace: &Path) -> Result<Recorded, RecordedError> {
 
 /// A run whose acceptors change brings what its trace spec needs to follow it to the end.
 #[test]
+#[ignore = "slow"]
 fn a_run_in_which_acceptors_change_is_followed() {
     let folder = folder("churn");
     let line = "run multipaxos --seed 3 --ops 200 --sim-time 10s --faults none --set load.churn=5 --out .";
@@ -169,6 +174,7 @@ fn a_run_in_which_acceptors_change_is_followed() {
 
 /// A chain of one server works, both as its own master and with a separate master.
 #[test]
+#[ignore = "slow"]
 fn the_smallest_clusters_run() {
     let folder = folder("smallest");
     for algorithm in ["paxos", "multipaxos", "chain", "craq", "raft"] {
@@ -182,6 +188,7 @@ fn the_smallest_clusters_run() {
 
 /// A run with changed settings is validated with those settings, and not with the defaults.
 #[test]
+#[ignore = "slow"]
 fn a_recorded_run_knows_its_configuration() {
     let folder = folder("knobs");
     let usual = "--seed 3 --ops 60 --sim-time 5s --faults none --out .";
@@ -226,6 +233,7 @@ fn a_recorded_run_knows_its_configuration() {
 
 /// Fault injection stays within what the smallest clusters, and quorums larger than majorities, can tolerate.
 #[test]
+#[ignore = "slow"]
 fn small_chains_and_large_quorums_serve() {
     let here = folder("small-and-large");
     for line in [

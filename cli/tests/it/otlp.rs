@@ -57,6 +57,7 @@ fn contains(body: &[u8], text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a_span() {
     let (address, told) = collector();
     let output =
@@ -88,6 +89,7 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
 
 /// Jaeger would put both into one trace if they had the same ids.
 #[test]
+#[ignore = "slow"]
 fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     let (address, told) = collector();
     let here = folder("otlp-environment");
@@ -123,6 +125,7 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
 
 /// The summary and the spans name the same voters for each leader. A refused vote has the reason that Raft gives.
 #[test]
+#[ignore = "slow"]
 fn jaeger_shows_the_votes_that_the_story_tells() {
     let here = folder("otlp-votes");
     let run = "run raft --seed 7 --ops 400 --sim-time 20s --verbose --whole --out run --files trace,jaeger";
@@ -188,6 +191,7 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
 
 /// The summary of Raft mentions the longest wait over a change of leader. Its trace is that of the same call.
 #[test]
+#[ignore = "slow"]
 fn the_longest_wait_has_its_trace_beside_it() {
     let (address, _told) = collector();
     let here = folder("otlp-wait");

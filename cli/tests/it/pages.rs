@@ -11,6 +11,7 @@ use crate::{folder, stderr, stdout, synod};
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 #[test]
+#[ignore = "slow"]
 fn the_first_pages_show_what_their_commands_print() {
     let summary = read("docs/SUMMARY.md");
     let start = summary.split("\n# ").find(|part| part.starts_with("Start\n")).expect("a part Start");

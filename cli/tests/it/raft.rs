@@ -4,6 +4,7 @@ use crate::{fails, folder, has, prints, stdout, synod};
 const LEASE_HUNT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/lease-hunt.toml");
 
 #[test]
+#[ignore = "slow"]
 fn leases_are_safe_within_their_bound_on_drift_and_caught_beyond_it() {
     let here = folder("raft-leases");
     let sweep = |set: &str, code| prints(&here, &format!("sweep raft --scenario {LEASE_HUNT} {set}"), code);
@@ -12,6 +13,7 @@ fn leases_are_safe_within_their_bound_on_drift_and_caught_beyond_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn settings_are_read_as_the_manual_writes_them() {
     let here = folder("raft-settings");
     let run = "run raft --seed 1 --faults none --ops 200 --sim-time 5s --files none --set";

@@ -40,10 +40,11 @@ fn the_short_test_fails_as_shown() {
 #[test]
 #[ignore = "slow"]
 fn the_first_lab_says_what_to_write() {
-    let [start, (command, shown)] = commands(LAB);
+    let [(start, started), (command, shown)] = commands(LAB);
     let checkout = folder("readme-lab").join("checkout");
     fs::create_dir(&checkout).unwrap();
-    succeeds(&checkout, &start);
+    // A note comes first, because this folder lies inside Synod's workspace.
+    succeeds(&checkout, &(start, format!("…\n{started}")));
     let mut shell = Program::shell(&command);
     // The grader's tests build the library in the same folder.
     let builds = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs").join("target");

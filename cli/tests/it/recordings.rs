@@ -31,6 +31,7 @@ fn differing_from(step: usize) -> impl Fn(&mut Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
     let here = folder("recordings");
     synod(&here, "sweep 3pc --faults partition --seeds 2..3 --out .");
@@ -64,6 +65,7 @@ fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_difference_after_the_recorded_steps_is_noticed() {
     let here = folder("recordings-long");
     synod(&here, "run raft --seed 1 --faults none --ops 900 --sim-time 20s --files none --html long.html");
@@ -75,6 +77,7 @@ fn a_difference_after_the_recorded_steps_is_noticed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_film_of_another_programs_trace_does_not_lead_into_the_debugger() {
     let here = folder("recordings-trace");
     synod(&here, "run raft --lecture --files trace --out .");

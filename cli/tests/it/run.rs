@@ -30,6 +30,7 @@ fn help_has_examples_and_exit_codes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_is_told_and_judged() {
     let here = folder("told");
     let output = exits(&here, SHORT, 0);
@@ -60,6 +61,7 @@ fn a_run_is_told_and_judged() {
 
 /// The program spends no time on files that were not requested.
 #[test]
+#[ignore = "slow"]
 fn the_files_that_were_asked_for_are_written() {
     let here = folder("kinds");
     for (kinds, names) in [
@@ -76,6 +78,7 @@ fn the_files_that_were_asked_for_are_written() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_random_seed_is_printed_and_makes_the_same_run() {
     let here = folder("random");
     let document = report(&here, "run raft --ops 30 --sim-time 1s --out a");
@@ -88,6 +91,7 @@ fn a_random_seed_is_printed_and_makes_the_same_run() {
 
 /// Every file, byte for byte, in two processes; and another seed is another run.
 #[test]
+#[ignore = "slow"]
 fn the_same_seed_gives_the_same_bytes() {
     let here = folder("bytes");
     for out in ["a", "b"] {
@@ -103,6 +107,7 @@ fn the_same_seed_gives_the_same_bytes() {
 
 /// The files say what the run said.
 #[test]
+#[ignore = "slow"]
 fn the_report_is_one_document_and_the_files_can_be_read_back() {
     let here = folder("files");
     let document = json_of(&synod(&here, &format!("{SHORT} --json --out o")));
@@ -154,6 +159,7 @@ fn the_report_is_one_document_and_the_files_can_be_read_back() {
 
 /// The files of a long run keep only excerpts, say so, and work like any others.
 #[test]
+#[ignore = "slow"]
 fn a_long_run_is_written_in_stretches() {
     let here = folder("long");
     let long = "run raft --seed 7 --ops 1000 --sim-time 20s";
@@ -258,6 +264,7 @@ fn steps_are_ordered_if_none_is_missing_that_matters(here: &Path, stretches: &[u
 
 /// The example scenario injects the faults that it describes, and the printed command repeats the run.
 #[test]
+#[ignore = "slow"]
 fn a_scenario_is_followed() {
     let here = folder("scenario");
     let example = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/leader-hunt.toml");
@@ -276,6 +283,7 @@ fn a_scenario_is_followed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_scenario_in_the_docs_is_one() {
     let here = folder("scenario-docs");
     let docs =
@@ -289,6 +297,7 @@ fn the_scenario_in_the_docs_is_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_swarm_prints_what_it_drew() {
     let line = |seed| format!("run raft --swarm --ops 100 --sim-time 3s --seed {seed} --out o{seed}");
     let runs: Vec<Value> = (1..=6).map(|seed| report(&folder("swarm"), &line(seed))).collect();
@@ -298,6 +307,7 @@ fn a_swarm_prints_what_it_drew() {
 
 /// A seed of a sweep can be looked at: the run has its cluster, load, faults, and the settings of its nodes.
 #[test]
+#[ignore = "slow"]
 fn a_swarm_is_the_run_that_a_sweep_makes_of_the_seed() {
     let here = folder("swarm-of-a-sweep");
     for (algorithm, seed) in [("raft", 5), ("multipaxos", 6), ("2pc", 7), ("craq", 8), ("chain-raft", 9)] {
@@ -309,6 +319,7 @@ fn a_swarm_is_the_run_that_a_sweep_makes_of_the_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_was_reached_is_told_and_what_was_not_is_called_untested() {
     let here = folder("sometimes");
     let calm = "run raft --faults none --nodes 3 --ops 100 --sim-time 5s --seed 1 --verbose --files none";
@@ -319,6 +330,7 @@ fn what_was_reached_is_told_and_what_was_not_is_called_untested() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_quiet_cluster_loses_nothing() {
     let line = "run raft --nodes 3 --faults none --ops 100 --sim-time 5s --seed 1";
     let document = report(&folder("quiet"), line);

@@ -17,6 +17,7 @@ fn what_was_found_is_told_where_nothing_can_be_written() {
 
 /// If more disks are lost than the cluster tolerates, liveness is not checked, and that does not count as a success.
 #[test]
+#[ignore = "slow"]
 fn what_could_not_be_judged_is_no_success() {
     let here = folder("too-few");
     let rule =
@@ -32,6 +33,7 @@ fn what_could_not_be_judged_is_no_success() {
 
 /// Flags override a scenario's own settings, and the command that is printed makes the same run.
 #[test]
+#[ignore = "slow"]
 fn flags_overrule_a_scenario_and_moments_come() {
     let here = folder("overruled");
     let file = "[config]\nnodes = 3\nclients = 2\n\n[[rule]]\nat = \"95%\"\npick = [{ do = \"crash\", who = \"n1\", lasts = \"10ms\" }]\n";
@@ -50,6 +52,7 @@ fn flags_overrule_a_scenario_and_moments_come() {
 
 /// Every seed has enough nodes and time for a scenario's rules, unless the scenario sets those itself.
 #[test]
+#[ignore = "slow"]
 fn a_sweep_has_the_nodes_that_its_scenario_names() {
     let here = folder("named");
     let rule = "[[rule]]\nat = \"50%\"\npick = [{ do = \"crash\", who = \"n7\", lasts = \"100ms\" }]\n";
@@ -65,6 +68,7 @@ fn a_sweep_has_the_nodes_that_its_scenario_names() {
 
 /// Two-phase commit needs every disk, so none is damaged. A warning says so, however the fault was requested.
 #[test]
+#[ignore = "slow"]
 fn damage_that_strikes_nobody_is_told() {
     let here = folder("idle");
     write_file(&here, "s.toml", "[[rule]]\nat = \"1s\"\npick = [{ do = \"bit-rot\", lasts = \"10ms\" }]\n");

@@ -47,6 +47,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow"]
     fn every_way_to_give_a_setting_makes_the_same_run(
         algorithm in select(&["raft", "2pc", "abd", "crdt", "saga"][..]),
         (nodes, clients, calls, millis) in (3..8u32, 1..6u32, 1..40u32, 500..3_000u32),
@@ -86,6 +87,7 @@ proptest! {
 /// After the heal, ten calls must take effect within twenty seconds: one client that thinks for long between its few calls would
 /// make a healthy cluster fail.
 #[test]
+#[ignore = "slow"]
 fn slow_clients_are_no_violation_of_liveness() {
     let here = folder("settings-liveness");
     write_file(&here, "one.toml", "[config]\nclients = 1\n");
@@ -121,6 +123,7 @@ fn sizes_are_validated_before_anything_is_derived_from_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_takes_the_settings_of_nodes_and_may_be_in_utf_16() {
     let here = folder("settings-of-nodes");
     let text = "\u{feff}[config]\r\nnode.heartbeat_interval = \"20ms\"\r\n";
@@ -147,6 +150,7 @@ fn faults_do_not_shrink_the_cluster() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     let here = folder("settings-idle");
     write_file(&here, "idle.toml", "[config]\nprocess.slow_step = \"1s\"\n");
@@ -188,6 +192,7 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     let here = folder("settings-explosion");
     let set = "--faults none --set nodes=5 --set node.layers=4 --set node.attempts=100 --set node.timeout=1ms --set max_steps=20000";

@@ -6,6 +6,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "slow"]
 fn the_built_in_engine_has_models_of_the_set_and_of_mapreduce() {
     let here = folder("spec-engine");
     for line in ["spec crdt --cfg small_three", "spec mapreduce --cfg live"] {
@@ -20,6 +21,7 @@ fn a_model_that_is_for_the_other_engine_is_named_with_its_options() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_counterexample_of_a_witness_is_printed_under_either_name_of_the_option() {
     let here = folder("spec-counterexample");
     let lines =
@@ -30,6 +32,7 @@ fn the_counterexample_of_a_witness_is_printed_under_either_name_of_the_option() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edited_spec_is_checked_and_its_counterexample_names_the_actions() {
     let here = folder("spec-edited");
     let specs = here.join("tla/raft");

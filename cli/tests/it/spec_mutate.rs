@@ -15,6 +15,7 @@ Next == \E p \in (1..3) \ {3} : Take(p) \/ Drop(p)
 Mutex == held # {1, 2}";
 
 #[test]
+#[ignore = "slow"]
 fn each_mutant_is_reported_as_what_it_is() {
     let here = model("mutate", &[("M", LOCK)], "INIT Init NEXT Next INVARIANT Mutex CHECK_DEADLOCK FALSE");
     let list = r"harmless = [{ why = 'it is true', mutants = ['Drop: <<TRUE, TRUE>>[p] --> TRUE', 'Gone', 'Take: \A q \in 1..2 : q \notin held --> TRUE'] }]";

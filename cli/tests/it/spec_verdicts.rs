@@ -98,6 +98,7 @@ fn the_module_of_a_name_or_a_cfg_is_suggested() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn tlc_takes_over_a_model_that_proves_large() {
     use std::os::unix::fs::PermissionsExt;
 

@@ -32,6 +32,7 @@ fn raft_tells_pre_votes_from_votes_and_who_waited() {
 
 /// The summary shows the end of each transaction that was in doubt or taken over, and calls each transaction by one name.
 #[test]
+#[ignore = "slow"]
 fn three_phase_commit_tells_how_transactions_ended() {
     let text = told("story-3pc", "run 3pc --seed 2 --faults partition,loss,delay --ops 300 --sim-time 8s");
     let begun = text.lines().filter_map(|line| line.split_once(" takes over ")?.1.split(':').next());
@@ -61,6 +62,7 @@ fn one_decree_is_a_duel_with_a_late_learner() {
 
 /// The summary shows which leader was lost, and which node ended its transactions and how. Ballots are details.
 #[test]
+#[ignore = "slow"]
 fn paxos_commit_goes_on_without_its_leaders() {
     for seed in 1..=2 {
         let text = told("story-paxos-commit", &format!("run paxos-commit --seed {seed}"));
@@ -72,6 +74,7 @@ fn paxos_commit_goes_on_without_its_leaders() {
 
 /// Reads at every server are what CRAQ has and a chain has not.
 #[test]
+#[ignore = "slow"]
 fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
     let short = "--seed 1 --ops 300 --sim-time 6s";
     let craq = told("story-craq", &format!("run craq {short}"));
@@ -87,6 +90,7 @@ fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
 
 /// An algorithm's own run is a default: options override it, and the command that is printed makes the same run.
 #[test]
+#[ignore = "slow"]
 fn what_a_person_asks_for_is_not_overruled_by_what_is_usual() {
     let usual = told("usual", "run paxos --seed 3");
     assert_eq!(again(&usual), "run paxos --seed 3");

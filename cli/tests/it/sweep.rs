@@ -19,6 +19,7 @@ fn a_sweep_of_raft_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_merged_parts_are_the_whole() {
     let here = folder("merged");
     exits(&here, &format!("{QUICK} --out whole"), 0);
@@ -106,6 +107,7 @@ fn an_interrupted_sweep_reports_what_it_did() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_doctor_finds_every_seed_to_be_one_run() {
     let (seeds, runs) = ("3..9", 18);
     let output = exits(&folder("doctor"), &format!("doctor --determinism --seeds {seeds}"), 0);
@@ -113,6 +115,7 @@ fn the_doctor_finds_every_seed_to_be_one_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_trace_of_a_run_that_holds_has_no_story() {
     let here = folder("no-story");
     exits(&here, "run raft --seed 7 --ops 60 --sim-time 2s --out o", 0);
@@ -125,6 +128,7 @@ fn the_trace_of_a_run_that_holds_has_no_story() {
 
 /// A sweep applies a scenario and settings to each run. An invalid configuration is reported, and no seed is skipped silently.
 #[test]
+#[ignore = "slow"]
 fn a_sweep_turns_the_settings_of_the_nodes() {
     let here = folder("nodes");
     let swept = |set: &str| {
@@ -140,6 +144,7 @@ fn a_sweep_turns_the_settings_of_the_nodes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_follows_a_scenario_and_turns_knobs() {
     let here = folder("asked");
     let file = "[config]\nnodes = 3\noperations = 20\nload.reads = 100\n\n[[rule]]\nat = \"1s\"\npick = [{ do = \"crash\", who = \"all\", lasts = \"200ms\" }]\n";

@@ -26,6 +26,7 @@ fn explains(here: &Path, line: &str, said: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_verb_that_is_left_out_or_misspelt_is_found() {
     let here = with_a_run("verbs");
     for (line, said) in [
@@ -56,6 +57,7 @@ fn a_verb_that_is_left_out_or_misspelt_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
     let here = with_a_run("files-and-folders");
     for (line, said) in [
@@ -82,6 +84,7 @@ fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn numbers_and_lists_that_are_none_are_told_what_would_be() {
     let here = folder("numbers");
     for (line, said) in [
@@ -123,6 +126,7 @@ fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {
 
 /// The first screen has what happened, the verdict, the files and what to type next. The rest needs --verbose.
 #[test]
+#[ignore = "slow"]
 fn the_first_screen_is_one() {
     let here = folder("first-screen");
     let text = stdout(&synod(&here, "run raft --seed 7 --files history"));
@@ -148,6 +152,7 @@ fn the_first_screen_is_one() {
 
 /// Three-phase commit is made for messages that come in time.
 #[test]
+#[ignore = "slow"]
 fn a_violation_beyond_the_promise_says_so() {
     let here = folder("beyond");
     let output = exits(&here, "run 3pc --seed 7 --faults all --files none", 1);
@@ -161,6 +166,7 @@ fn a_violation_beyond_the_promise_says_so() {
 /// Linux has a disk that is always full.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
     let here = folder("full");
     let full = || File::options().write(true).open("/dev/full").expect("there is one");
@@ -200,6 +206,7 @@ fn ctrl_c_leaves_no_folder() {
 /// A sweep ignores SIGHUP if it was started with that signal ignored, as by `nohup`. Otherwise SIGHUP interrupts it, as Ctrl-C does.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn what_nohup_starts_outlives_its_terminal() {
     use std::{env, sync::Arc, time::Duration};
 

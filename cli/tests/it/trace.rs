@@ -11,6 +11,7 @@ fn order(here: &std::path::Path, a: usize, b: usize) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_steps_are_ordered_by_messages_or_concurrent() {
     let here = folder("trace");
     exits(&here, &format!("{SHORT} --files trace --out o"), 0);

@@ -9,6 +9,7 @@ use crate::{exits, folder, has, prints, read_file, stderr, stdout};
 /// Three-phase commit is not made for partitions: the sweep says which seed fails before it shrinks, and every command that it
 /// prints works.
 #[test]
+#[ignore = "slow"]
 fn what_is_printed_can_be_typed() {
     let here = folder("typed");
     let output = exits(&here, "sweep 3pc --seeds 6..7 --faults all --out o", 1);

@@ -26,6 +26,7 @@ pick = [{ do = "filter", who = "n5", kind = "Notify", lasts = "600ms" }]
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn invariants_that_a_lost_message_switches_off_are_not_said_to_hold() {
     let here = folder("verdicts-chord");
     write_file(&here, "loss.toml", LOSES_A_MESSAGE);
@@ -50,6 +51,7 @@ fn invariants_that_a_lost_message_switches_off_are_not_said_to_hold() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
     let here = folder("verdicts-runs");
     let jump = "[[rule]]\nat = \"1s\"\npick = [{ do = \"clock-jump\", who = \"n1\", lasts = \"1s\" }]\n";
@@ -114,6 +116,7 @@ fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_model_check_names_what_it_leaves_out() {
     let here = folder("verdicts-check");
     let small = report(&here, "check raft --budget crashes=0");

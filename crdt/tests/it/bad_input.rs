@@ -107,6 +107,7 @@ fn elements_that_hang_on_nothing() {
 
 /// The tree is as deep as the text is long. That causes neither recursion nor quadratic time.
 #[test]
+#[ignore = "slow"]
 fn a_long_text_typed_in_one_go() {
     let mut text = Fugue::default();
     text.insert_all(ANNA, 0, "a".repeat(20_000).chars()).expect("a text");

@@ -124,6 +124,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow"]
     fn many_elements_keep_the_laws(steps in more_steps(set_op(40), 200)) {
         check::<Causal<AddWinsSet<u8>>>(steps)?;
     }

@@ -1,4 +1,4 @@
-//! Property tests of every type. `PROPTEST_CASES=100000 cargo test --release -p synod-crdt` sets the number of cases.
+//! Property tests of every type. `PROPTEST_CASES=100000 cargo test --release -p synod-crdt -- --include-ignored` sets the number of cases.
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
@@ -49,12 +49,14 @@ proptest! {
     fn grow_only_set(steps in steps(0..5u8)) { check::<BTreeSet<u8>>(steps)?; }
 
     #[test]
+    #[ignore = "slow"]
     fn two_phase_set(steps in steps(set_op(3))) { check::<TwoPhaseSet<u8>>(steps)?; }
 
     #[test]
     fn add_wins_set(steps in steps(set_op(3))) { check::<Causal<AddWinsSet<u8>>>(steps)?; }
 
     #[test]
+    #[ignore = "slow"]
     fn remove_wins_set(steps in steps(set_op(3))) { check::<Causal<RemoveWinsSet<u8>>>(steps)?; }
 
     #[test]

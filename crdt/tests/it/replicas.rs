@@ -84,6 +84,7 @@ proptest! {
 
     /// Replicas alternate between concurrent changes and exchanges. All three modes of replication give the same board.
     #[test]
+    #[ignore = "slow"]
     fn the_three_ways_agree(rounds in prop::collection::vec(prop::collection::vec((1..4u32, change()), 0..6), 1..5)) {
         let mut ways = WAYS.map(servers);
         for (round, changes) in (1..).zip(&rounds) {

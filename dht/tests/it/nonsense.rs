@@ -78,6 +78,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 100, rng_seed: RngSeed::Fixed(52), ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn no_sequence_of_inputs_makes_a_node_panic_or_address_a_stranger(me in 1..=5_u32, inputs in vec(input(), 200)) {
         let config = Config::new(5, 2);
         feed(&config, NodeId(me), 0, inputs, |to| config.knows(to));

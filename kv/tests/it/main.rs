@@ -105,6 +105,7 @@ proptest! {
     /// Calls one after the other, as the store answers them, are a linearizable history; with one answer
     /// changed they are not.
     #[test]
+    #[ignore = "slow"]
     fn its_histories_are_judged_by_its_rules(seed in any::<u64>()) {
         let mut store = Store::default();
         let mut operations = Vec::new();

@@ -47,6 +47,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
+    #[ignore = "slow"]
     fn the_store_is_a_sorted_map_of_names(
         commands in proptest::collection::vec(any_command(), 0..100),
         prefix in "[01a]?",

@@ -8,7 +8,7 @@ use synod_lab_core::{
 };
 use synod_simulator::Tally as Goals;
 
-/// `SYNOD_SEEDS=2000 cargo test --release -p synod-raft-lab sweep` runs that many seeds.
+/// `SYNOD_SEEDS=2000 cargo test --release -p synod-raft-lab sweep -- --include-ignored` runs that many seeds.
 pub fn seeds() -> Option<u64> {
     env::var("SYNOD_SEEDS").ok().map(|seeds| seeds.parse().expect("SYNOD_SEEDS is a number"))
 }

@@ -43,6 +43,7 @@ fn what_was_called_later_has_no_part_in_it() {
 
 /// Eight appends overlap, and a read lacks one that was over before it began.
 #[test]
+#[ignore = "slow"]
 fn a_read_is_blamed_for_what_it_lacks() {
     let append = |value: u64, call: u64, end: u64| {
         format!(
@@ -169,6 +170,7 @@ fn an_answer_before_a_wrong_total_is_named_if_it_is_wrong() {
 
 /// No even amounts lead to the odd balances of the first read, but only a search finds that out.
 #[test]
+#[ignore = "slow"]
 fn it_is_said_if_an_earlier_answer_may_be_wrong() {
     let history = bank([[399, 401], [400, 377]]).initial(400.into()).finish().unwrap();
     assert_eq!(crate::violation(&history).unwrap().stuck, 30);

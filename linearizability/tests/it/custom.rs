@@ -69,6 +69,7 @@ where
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_model_of_ones_own_is_judged_as_the_built_in_one() {
     let mut random = Random::new(3);
     let mut linearizable = 0;

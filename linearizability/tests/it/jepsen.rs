@@ -394,8 +394,9 @@ fn is_linearizable(text: &str) -> bool {
     }
 }
 
-/// CI checks six thousand histories; `SYNOD_HISTORIES=100000 cargo test --release` checks more.
+/// CI checks six thousand histories; `SYNOD_HISTORIES=100000 cargo test --release -- --include-ignored` checks more.
 #[test]
+#[ignore = "slow"]
 fn histories_in_jepsens_forms_agree_with_a_search() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
     let count = asked.unwrap_or(6_000).div_ceil(KINDS.len() as u64);

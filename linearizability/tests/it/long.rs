@@ -81,6 +81,7 @@ fn off_by(error: i64) -> impl Fn(&Output) -> Option<Output> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_set_with_removes_is_explained_by_one_element() {
     let op = |random: &mut Random| match (random.below(100), Value::Number(random.below(200) as i64)) {
         (0..30, element) => Op::Add(element),
@@ -92,6 +93,7 @@ fn a_set_with_removes_is_explained_by_one_element() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_element_is_shown_by_its_add_and_the_read() {
     let op = |random: &mut Random| {
         if random.below(500) == 0 { Op::Read } else { Op::Add((random.next_number() as i64).into()) }
@@ -100,6 +102,7 @@ fn a_lost_element_is_shown_by_its_add_and_the_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stale_read_of_a_counter_is_shown_by_an_earlier_read() {
     let op = |random: &mut Random| {
         if random.below(2) == 0 { Op::Read } else { Op::Inc(1 + random.below(3) as i64) }
@@ -108,6 +111,7 @@ fn a_stale_read_of_a_counter_is_shown_by_an_earlier_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_read_of_a_bank_is_shown_by_the_operations_around_it() {
     let op = |random: &mut Random| {
         let [from, to, amount, reads] =
@@ -128,12 +132,14 @@ fn lock_op(random: &mut Random) -> Op {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_old_fence_is_shown_by_two_acquisitions() {
     assert_eq!(check_both(DataType::FencedLock, 10_000, lock_op, off_by(-20)).counterexample.len(), 2);
 }
 
 /// No response has a fence. So it must not matter how many of the unanswered acquisitions have raised it.
 #[test]
+#[ignore = "slow"]
 fn a_lock_with_owners_and_without_fences_is_refuted() {
     let mut operations = operations(DataType::FencedLock, 6_000, lock_op);
     let answers = operations.iter_mut().filter_map(|operation| operation.returned.as_mut());

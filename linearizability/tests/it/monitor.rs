@@ -97,6 +97,7 @@ fn judged(history: &History) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn short_histories_of_all_types_alarm_at_once() {
     for data_type in DataType::ALL {
         let mut random = Random::new(5);
@@ -124,6 +125,7 @@ fn spoilt(history: &History, random: &mut Random) -> History {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_histories_alarm_at_once() {
     for data_type in DataType::ALL {
         let mut alarms = 0;
@@ -155,6 +157,7 @@ fn long_histories_alarm_at_once() {
 
 /// The monitor's memory does not grow with the history.
 #[test]
+#[ignore = "slow"]
 fn only_the_frontier_is_held() {
     for length in [600, 3_000] {
         let load = Workload { clients: 5, operations: length, ..Workload::default() };

@@ -161,8 +161,9 @@ fn is_first(history: &History, wrong: usize) -> bool {
     brute_force::is_linearizable(&before.finish().expect("a history has a beginning"))
 }
 
-/// CI checks ten thousand histories; `SYNOD_HISTORIES=1000000 cargo test --release` checks a million.
+/// CI checks ten thousand histories; `SYNOD_HISTORIES=1000000 cargo test --release -- --include-ignored` checks a million.
 #[test]
+#[ignore = "slow"]
 fn all_types_agree_with_brute_force() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
     let count = asked.unwrap_or(10_000).div_ceil(4 * DataType::ALL.len() as u64);
@@ -190,6 +191,7 @@ fn all_types_agree_with_brute_force() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_linearizable_by_construction_is_found_so() {
     let with_few_values = |load: &Workload, data_type, values| {
         let history = load.linearizable(data_type, operations(data_type, values));

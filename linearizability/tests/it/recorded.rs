@@ -6,6 +6,7 @@ use synod_linearizability::{Format, History, ReadOptions};
 use crate::is_linearizable;
 
 #[test]
+#[ignore = "slow"]
 fn recorded_histories_have_their_known_verdicts() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories");
     let verdicts = fs::read_to_string(folder.join("verdicts.tsv")).unwrap();

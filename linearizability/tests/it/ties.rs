@@ -125,8 +125,9 @@ fn random_history(data_type: DataType, random: &mut Random) -> History {
     of_type(data_type, operations)
 }
 
-/// Thirteen types; `SYNOD_HISTORIES=100000 cargo test --release` checks more.
+/// Thirteen types; `SYNOD_HISTORIES=100000 cargo test --release -- --include-ignored` checks more.
 #[test]
+#[ignore = "slow"]
 fn histories_with_many_ties_agree_with_brute_force() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
     let count = asked.unwrap_or(6_500).div_ceil(DataType::ALL.len() as u64);

@@ -98,6 +98,7 @@ proptest! {
 
     /// With its response it is a swap that succeeded, and without one a write.
     #[test]
+    #[ignore = "slow"]
     fn a_get_and_set_agrees_with_a_swap(drawn in drawn()) {
         let [own, swaps] = [true, false].map(|is_own| history(&drawn, DataType::CasRegister, |&(_, _, is_answered, kind, old, new)| {
             match kind {

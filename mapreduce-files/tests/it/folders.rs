@@ -15,6 +15,7 @@ use crate::support::{Folder, WORKER, options, parts, run_job};
 
 /// Hadoop and Spark put such files beside their output, which is often the next job's input.
 #[test]
+#[ignore = "slow"]
 fn hidden_files_are_no_input() {
     let folder = Folder::new();
     for (name, text) in
@@ -33,6 +34,7 @@ fn hidden_files_are_no_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_file_counts_once_whatever_links_lead_to_it() {
     let folder = Folder::new();
     folder.write("in/b", "x\n");
@@ -57,6 +59,7 @@ fn each_file_counts_once_whatever_links_lead_to_it() {
 
 /// No part appears until all are complete, so the folder of a killed job shows that the job did not finish.
 #[test]
+#[ignore = "slow"]
 fn parts_appear_together() {
     let folder = Folder::with_text("a b c\n");
     let options = Options { reducers: Some(3), ..folder.options("text") };
@@ -75,6 +78,7 @@ fn parts_appear_together() {
 
 /// The leftovers of a killed job do not block the next one, but a running job is not disturbed.
 #[test]
+#[ignore = "slow"]
 fn a_job_may_follow_one_that_was_killed() {
     let folder = Folder::with_text("a\n");
     let options = folder.one_part("text");

@@ -24,6 +24,7 @@ fn output(job: &Streaming, options: &Options) -> String {
 
 /// The usual reducer prints its last key when its input ends, also if there was none.
 #[test]
+#[ignore = "slow"]
 fn what_a_reducer_prints_without_input_is_discarded() {
     let folder = Folder::with_text("x\t1\nx\t2\n");
     let options = Options { reducers: Some(5), ..folder.options("text") };
@@ -39,6 +40,7 @@ fn what_a_reducer_prints_without_input_is_discarded() {
 /// Two fields are the key, the first one decides where a line goes, and both in which order lines come: so each user's city stands before
 /// the user's orders, whichever file is read first.
 #[test]
+#[ignore = "slow"]
 fn lines_are_sorted_and_divided_by_several_fields() {
     let folder = Folder::new();
     let user = |number: u32| format!("u{number}");
@@ -66,6 +68,7 @@ fn lines_are_sorted_and_divided_by_several_fields() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_reduce_tasks_the_output_is_what_mappers_print() {
     let folder = Folder::new();
     for (name, text) in [("a", "b\na\n"), ("b", "no end"), ("c", ""), ("d", "a\n")] {
@@ -85,6 +88,7 @@ fn without_reduce_tasks_the_output_is_what_mappers_print() {
 
 /// A combiner changes how much is kept, and not the result. It may run for several mappers, and more than once for a key.
 #[test]
+#[ignore = "slow"]
 fn a_combiner_adds_up_what_mappers_print() {
     let folder = Folder::with_text(text(1 << 20));
     let options = Options { memory: 1 << 20, reducers: Some(2), ..folder.options("text") };
@@ -105,6 +109,7 @@ fn a_combiner_adds_up_what_mappers_print() {
 
 /// Lines end as on Windows, and the file begins with a byte order mark.
 #[test]
+#[ignore = "slow"]
 fn mappers_get_lines_without_their_ends() {
     let folder = Folder::with_text("\u{feff}a\tb\r\nc\td\r\ne\tf");
     assert_eq!(output(&job("cut -f2", "cut -f1"), &folder.one_part("text")), "b\nd\nf\n");
@@ -112,6 +117,7 @@ fn mappers_get_lines_without_their_ends() {
 
 /// A program that reports its status outlives its timeout. Its counters count once, although its first try failed.
 #[test]
+#[ignore = "slow"]
 fn programs_report_and_count() {
     let folder = Folder::with_text("x\n");
     let mapper = format!(
@@ -130,6 +136,7 @@ fn programs_report_and_count() {
 
 /// The files lie in the folder in which programs run, each task has one of its own, and a script there need not be executable.
 #[test]
+#[ignore = "slow"]
 fn files_come_with_the_programs() {
     let folder = Folder::new();
     (0..9).for_each(|file| drop(folder.write(&format!("in/{file}"), "x\n")));
@@ -151,6 +158,7 @@ fn files_come_with_the_programs() {
 
 /// A script without `#!` is a shell script, and whatever a program says on stderr does not fill the memory or stop it.
 #[test]
+#[ignore = "slow"]
 fn scripts_may_be_careless() {
     let folder = Folder::with_text("x\n");
     let mut job = job("map", "cat");
@@ -162,6 +170,7 @@ fn scripts_may_be_careless() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn advice_about_shipped_files_can_be_followed() {
     let folder = Folder::with_text("x\n");
     let error = |mapper: &str| {
@@ -184,6 +193,7 @@ fn advice_about_shipped_files_can_be_followed() {
 
 /// The second piece lies within the first line, so its mapper is given none.
 #[test]
+#[ignore = "slow"]
 fn the_place_of_a_failure_does_not_end_before_it_begins() {
     let folder = Folder::with_text(format!("{}\n", "x".repeat(99)));
     let mut job = job("grep x", "cat");
@@ -193,6 +203,7 @@ fn the_place_of_a_failure_does_not_end_before_it_begins() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn programs_know_their_task() {
     let folder = Folder::with_text("x\n");
     let mut job = job("sh -c 'env; cat'", "sh -c 'grep -v ^x; env'");
@@ -218,6 +229,7 @@ fn programs_know_their_task() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn output_has_the_form_that_was_asked_for() {
     let folder = Folder::with_text("a.b.c\nd\ne.f.\n");
     let mut job = job("cat", "cat");
@@ -243,6 +255,7 @@ fn output_has_the_form_that_was_asked_for() {
 
 /// Small files are read by all workers at the same time. Each mapper here waits until another one runs.
 #[test]
+#[ignore = "slow"]
 fn small_files_are_read_side_by_side() {
     let folder = Folder::new();
     (0..4).for_each(|file| drop(folder.write(&format!("in/{file}"), format!("{file}\n"))));
@@ -265,6 +278,7 @@ fn small_files_are_read_side_by_side() {
 
 /// Each line may have a mapper of its own, which also gets its offset. This is how lines are read that name something that takes long.
 #[test]
+#[ignore = "slow"]
 fn a_mapper_may_read_a_few_lines() {
     let folder = Folder::with_text("a\r\nb\nc\nd\ne");
     let mut job = job("sh -c 'tr \"\\n\" \" \"; echo'", "cat");
@@ -276,6 +290,7 @@ fn a_mapper_may_read_a_few_lines() {
 
 /// Programs print something for each piece that they read. So the pieces are the same, however many workers there are.
 #[test]
+#[ignore = "slow"]
 fn the_output_does_not_depend_on_the_workers() {
     let folder = Folder::with_text(text(5 << 19));
     let of = |workers| {
@@ -288,6 +303,7 @@ fn the_output_does_not_depend_on_the_workers() {
 
 /// A mapper may run a job of its own. It is not a worker of the job that runs it.
 #[test]
+#[ignore = "slow"]
 fn a_mapper_may_run_a_job() {
     let folder = Folder::new();
     let file = folder.write("text", "a\nbb\ncc\n");

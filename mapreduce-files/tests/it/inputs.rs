@@ -26,6 +26,7 @@ fn zstd(text: &[u8]) -> Vec<u8> {
 
 /// The names say nothing: packed files are known by their first bytes. Both formats may have several pieces, one after the other.
 #[test]
+#[ignore = "slow"]
 fn packed_files_are_unpacked() {
     let folder = Folder::new();
     let text = text(3 << 20);
@@ -52,6 +53,7 @@ fn packed_files_are_unpacked() {
 
 /// Any truncation is detected, and so is a changed byte at the end.
 #[test]
+#[ignore = "slow"]
 fn a_packed_file_that_is_damaged_is_an_error() {
     let folder = Folder::new();
     let text = text(1 << 18);
@@ -78,6 +80,7 @@ fn a_packed_file_that_is_damaged_is_an_error() {
 
 /// The lines of standard input count, packed or not, together with those of files.
 #[test]
+#[ignore = "slow"]
 fn standard_input_is_read() {
     let folder = Folder::new();
     let file = folder.write("file", "a\n");

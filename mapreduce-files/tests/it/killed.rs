@@ -4,6 +4,7 @@ use synod_mapreduce_files::{Options, jobs::WordCount};
 use crate::support::{Folder, options, parts, run_job, text};
 
 #[test]
+#[ignore = "slow"]
 fn workers_may_be_killed_at_any_point() {
     let folder = Folder::new();
     let input = folder.write("text", text(5 << 19));

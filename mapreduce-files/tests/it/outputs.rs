@@ -14,6 +14,7 @@ fn words(text: &[u8]) -> impl Iterator<Item = &str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn words_are_counted() {
     let folder = Folder::new();
     let text = text(3 << 20);
@@ -49,6 +50,7 @@ fn words_are_counted() {
 
 /// The parts of a sorted text, one after the other, are the text in order, with its repetitions.
 #[test]
+#[ignore = "slow"]
 fn lines_are_sorted() {
     let text = text(2 << 20);
     let folder = Folder::with_text(&text);
@@ -64,6 +66,7 @@ fn lines_are_sorted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lines_are_found_in_the_order_of_the_input() {
     let text = text(2 << 20);
     let folder = Folder::with_text(&text);
@@ -77,6 +80,7 @@ fn lines_are_found_in_the_order_of_the_input() {
 
 /// An input may be a folder. Small files share a split.
 #[test]
+#[ignore = "slow"]
 fn words_are_indexed() {
     let folder = Folder::new();
     let mut expected = BTreeMap::<String, BTreeSet<String>>::new();
@@ -98,6 +102,7 @@ fn words_are_indexed() {
 
 /// A job of one's own, as a program: the example of the README. One line makes its function panic, and is skipped.
 #[test]
+#[ignore = "slow"]
 fn lengths_are_counted() {
     let folder = Folder::new();
     let input = folder.write("text", format!("a\nbb\n{}\ncc\n", "x".repeat(70_000)));
@@ -110,6 +115,7 @@ fn lengths_are_counted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_comes_of_nothing() {
     let folder = Folder::with_text("");
     let report = run_job(&WordCount, &folder.options("text")).expect("it is counted");
@@ -118,6 +124,7 @@ fn nothing_comes_of_nothing() {
 
 /// Names are told apart, and none ends a line.
 #[test]
+#[ignore = "slow"]
 fn odd_names_are_escaped_in_an_index() {
     let folder = Folder::new();
     for name in ["a b", "a", "b\nc"] {

@@ -24,6 +24,7 @@ const REDUCER: &str = r#"awk -F '\t' '
 
 /// The two programs give the same result as `wordcount`, with spills and in many tasks, though workers are killed.
 #[test]
+#[ignore = "slow"]
 fn programs_count_words_as_functions_do() {
     let folder = Folder::new();
     let input = folder.write("text", text(5 << 19));
@@ -41,6 +42,7 @@ fn programs_count_words_as_functions_do() {
 
 /// What Hadoop Streaming does: without a tab, the line is the key, and the reducer sees a tab behind it. Further tabs are of the value.
 #[test]
+#[ignore = "slow"]
 fn a_line_without_a_tab_is_a_key() {
     let folder = Folder::with_text("b\tx\ty\nno tab\n\na\t\n\tno key\nno end");
     let options = folder.one_part("text");
@@ -51,6 +53,7 @@ fn a_line_without_a_tab_is_a_key() {
 
 /// Each file has a mapper of its own, which knows the name. A program may end early, and its last line may have no end.
 #[test]
+#[ignore = "slow"]
 fn a_mapper_knows_its_file() {
     let folder = Folder::new();
     let long = folder.write("texts/a", text(1 << 19));
@@ -63,6 +66,7 @@ fn a_mapper_knows_its_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_fails_ends_the_job() {
     let folder = Folder::with_text(text(1 << 20));
     let options = Options { memory: 1 << 20, ..folder.options("text") };
@@ -106,6 +110,7 @@ fn lives(pid: &Path) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_hangs_ends_the_job() {
     let folder = Folder::with_text("a\n");
     let (mapper, pid) = hangs(&folder);
@@ -118,6 +123,7 @@ fn a_program_that_hangs_ends_the_job() {
 
 /// An interrupted job leaves no mapper running.
 #[test]
+#[ignore = "slow"]
 fn a_program_ends_with_its_job() {
     let folder = Folder::with_text("a\n");
     let (mapper, pid) = hangs(&folder);

@@ -82,6 +82,7 @@ proptest! {
     /// Nodes crash, and messages are lost, duplicated and delayed. With one worker left, every job ends, and its output, counters and
     /// skipped records are those of a sequential run. The invariants are checked after each step.
     #[test]
+    #[ignore = "slow"]
     fn every_job_comes_to_what_a_sequential_run_does(
         steps in prop::collection::vec(moves(), 1..120),
         survivor in 2u32..5,

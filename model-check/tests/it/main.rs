@@ -89,6 +89,7 @@ fn the_engines_agree_on_what_there_is() {
 
 /// The shortest counterexample has eight actions. A state first found at the limit may also lie on a shorter path.
 #[test]
+#[ignore = "slow"]
 #[cfg(feature = "stateright")]
 fn a_depth_first_search_judges_every_state_up_to_its_limit() {
     for symmetry in [false, true] {

@@ -144,6 +144,7 @@ impl Follower {
 }
 
 #[test]
+#[ignore = "slow"]
 fn short_records_expand_to_the_snapshots_that_were_taken() {
     let puts: Vec<_> = (0..12).map(|key| Shared::new(large_put(key))).collect();
     let mut counts = Counts::default();

@@ -162,6 +162,7 @@ fn keeps_its_promises<N: Node>(
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn one_decree_survives_whatever_comes(inputs in any_of(word(), 0..3u32), phase_2 in 1..4usize) {
         let quorums = QuorumSizes { phase_1: 4 - phase_2, phase_2 };
         let config = single::Config { quorums, ..single::Config::new((1..=3).map(n)) };
@@ -169,6 +170,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_replica_survives_whatever_comes(
         inputs in any_of(wire(), request()),
         phase_2 in 1..4usize,

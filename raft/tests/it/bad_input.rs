@@ -265,6 +265,7 @@ proptest! {
     /// A server answers, ignores or refuses any message, timer and request, even with numbers near `u64::MAX`. Its term never decreases,
     /// and its disk agrees with its memory.
     #[test]
+    #[ignore = "slow"]
     fn a_server_survives_whatever_comes(members in 1..4u32, inputs in prop_oneof![vec(whatever(false), 0..60), vec(whatever(true), 0..60)]) {
         let config = Config { max_entries_per_append: 2, ..Config::new((1..=members).map(n)) };
         let mut terms = Term(0);

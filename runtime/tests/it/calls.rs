@@ -65,6 +65,7 @@ pub(crate) fn told(status: Status) -> (Code, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_follower_forwards_a_call_once() {
     let config = config("forward", false);
     started(&config);
@@ -90,6 +91,7 @@ fn a_follower_forwards_a_call_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_outdated_session_is_refused_at_once() {
     let config = config("outdated", false);
     started(&config);

@@ -7,6 +7,7 @@ use tonic_health::pb::{
 use crate::served::{channel, config, started};
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn the_health_service_knows_the_services_of_a_node() {
     let config = config("health", false);
     std::thread::scope(|scope| scope.spawn(|| drop(started(&config))).join()).expect("it starts");

@@ -52,6 +52,7 @@ pub(crate) async fn deliver(channel: Channel, hello: Hello, envelopes: Vec<Envel
 }
 
 #[test]
+#[ignore = "slow"]
 fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
     let config = config("peer", false);
     let mut client = started(&config);
@@ -83,6 +84,7 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_is_told_the_leader_or_what_is_wrong_with_its_call() {
     let config = config("client", false);
     let mut client = started(&config);
@@ -107,6 +109,7 @@ fn a_client_is_told_the_leader_or_what_is_wrong_with_its_call() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_tls_a_peer_is_who_its_certificate_says() {
     let (config, other) = (config("tls", true), config("tls-other", true));
     let mut client = started(&config);

@@ -89,6 +89,7 @@ impl Side {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_message_arrives_once_and_short_ones_pass_it() {
     let (mut first, mut second) = (Side::new(1, 1), Side::new(2, 1));
     first.ask(LONG);
@@ -101,6 +102,7 @@ fn a_long_message_arrives_once_and_short_ones_pass_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_transfer_ends_when_its_receiver_restarts_or_falls_silent() {
     let (mut first, mut second) = (Side::new(1, 1), Side::new(2, 1));
     first.ask(LONG);

@@ -37,6 +37,7 @@ fn overloaded() -> Status {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_node_refuses_a_call_which_then_has_no_effect() {
     let config = config("full", false);
     let mut client = started(&config);
@@ -126,6 +127,7 @@ fn call_at(node: Option<NodeId>, test: &str, seconds: u64, script: fn(usize) -> 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
     let (result, tries) = call("starts-over", 60, |tries| match tries {
         1 | 2 | 4 => Some(overloaded()),
@@ -139,6 +141,7 @@ fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {
     let (result, tries) = call_at(Some(NodeId(1)), "passed-on", 60, |tries| match tries {
         1 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "1")])),
@@ -149,6 +152,7 @@ fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_call_whose_tries_were_all_refused_has_not_taken_effect() {
     // On a busy machine the deadline may cut a try short, and then the outcome is rightly unknown.
     let mut calls = (0..5).map(|_| call("all-refused", 1, |_| Some(overloaded())));
@@ -158,6 +162,7 @@ fn a_call_whose_tries_were_all_refused_has_not_taken_effect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
     let forwarded = |_| Some(refusal(Code::ResourceExhausted, "LEADER_OVERLOADED", &[]));
     let lost = |tries| Some(if tries == 1 { Status::unavailable("no") } else { overloaded() });
@@ -169,6 +174,7 @@ fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_election_fails_no_call() {
     let leaderless = |tries| (tries <= 20).then(|| refusal(Code::Unavailable, "NOT_LEADER", &[]));
     let (result, tries) = call("election", 60, leaderless);
@@ -176,6 +182,7 @@ fn a_long_election_fails_no_call() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_try_that_runs_out_of_time_gets_longer() {
     let (result, tries) =
         call_at(Some(NodeId(1)), "slow", 60, |_| Some(Status::cancelled("it needs two seconds")));

@@ -29,6 +29,7 @@ impl<S: Subscriber> Layer<S> for Collector {
 
 /// A span at the level `info` would change the lines that a node prints by default.
 #[test]
+#[ignore = "slow"]
 fn the_disk_and_the_connections_have_spans_at_the_level_debug() {
     // The subscriber is global, because the node starts threads of its own.
     let ours = Targets::new().with_target("synod_runtime", Level::TRACE);

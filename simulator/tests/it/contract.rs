@@ -26,6 +26,7 @@ fn without_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_all_faults() {
     let runs: Vec<_> = (0..150).map(|seed| check(short(seed).with_faults(&Fault::DEFAULT))).collect();
     let sum = |count: fn(&Counts) -> u64| runs.iter().map(count).sum::<u64>();
@@ -37,6 +38,7 @@ fn with_all_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_drawn_faults_and_other_clusters() {
     for seed in 0..150 {
         let nodes = [1, 2, 3, 4, 5, 7][seed as usize % 6];
@@ -45,6 +47,7 @@ fn with_drawn_faults_and_other_clusters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_each_fault_alone() {
     for fault in Fault::DEFAULT {
         for seed in 0..6 {

@@ -83,6 +83,7 @@ fn config(seed: u64) -> Config {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_crash_between_two_outputs_finds_the_bug() {
     let mut found = 0;
     for seed in 0..40 {

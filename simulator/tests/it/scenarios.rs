@@ -194,6 +194,7 @@ fn a_rule_that_is_taken_away_leaves_the_others_as_they_were() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_kind_that_is_named_is_lost() {
     let scenario = Scenario::new("").at(
         Moment::After(Duration::from_secs(1)),

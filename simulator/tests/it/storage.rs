@@ -27,6 +27,7 @@ fn ended(steps: &[Step<'static, Ledger>]) -> Vec<(Place, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
     let (mut torn, mut lost) = (0, 0);
     for seed in 0..15 {

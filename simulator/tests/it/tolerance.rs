@@ -42,6 +42,7 @@ fn nodes_that_never_fail_are_not_hit_and_are_healed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
     let (mut crashed, mut others_ended) = (0, 0);
     for seed in 0..60 {

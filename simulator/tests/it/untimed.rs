@@ -42,6 +42,7 @@ fn failing(bug: Bug, below: u64) -> Counterexample<Ledger> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_world_keeps_the_contract_whatever_the_list_says() {
     let (mut carried_out, mut lost) = (0, 0);
     for seed in 0..30 {

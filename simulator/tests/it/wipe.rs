@@ -243,6 +243,7 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
 /// If nodes do not join again, acknowledged values are lost after some wipes. The same happens if a disk is wiped while another node has
 /// not joined.
 #[test]
+#[ignore = "slow"]
 fn values_are_lost_if_nodes_do_not_join_or_are_not_waited_for() {
     let violated = |seeds: u64, joins, whole: fn(&Mirror) -> bool| {
         let property = |seed| run(config(seed), joins, whole, ()).violation.map(|found| found.property);

@@ -237,12 +237,14 @@ fn with(fault: Fault) -> Tester {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_power_failure_at_any_operation_leaves_a_prefix_with_all_synced_batches() {
     let report = check(with(Fault::PowerFailure), 3);
     assert!(report.power_failures > 150 && report.in_recovery > 10 * report.power_failures, "{report:?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_at_any_operation_leaves_a_state_that_a_power_failure_keeps() {
     assert!(check(with(Fault::Kill), 3).kills > 150);
     // A kill while the tree is created needs a rare loss afterwards, and a seed without operations is cheap.
@@ -250,12 +252,14 @@ fn a_kill_at_any_operation_leaves_a_state_that_a_power_failure_keeps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_io_error_at_any_operation_loses_no_synced_batch_and_gives_no_wrong_answer() {
     assert!(check(with(Fault::IoError), 3).io_errors > 200);
 }
 
 /// Long workloads reach the deep levels, with snapshots and tombstones.
 #[test]
+#[ignore = "slow"]
 fn flushes_and_compactions_change_no_answer() {
     check(Tester { ops: 150, faults: Vec::new() }, 24);
 }

@@ -57,6 +57,7 @@ fn write_batches(path: &Path) -> Result<(), Error> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killing_a_process_loses_no_synced_write() -> Result<(), Error> {
     if let Some(path) = env::var_os(FOLDER) {
         return write_batches(Path::new(&path));

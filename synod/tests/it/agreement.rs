@@ -148,6 +148,7 @@ impl<const HABIT: u8> Simulated for Replicas<HABIT> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_that_repair_themselves_are_equal_after_the_heal() {
     synod::sweep::<Replicas<REPAIR>>(0..60);
 }

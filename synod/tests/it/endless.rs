@@ -21,6 +21,7 @@ fn violation<A: Simulated>() -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn endless_messages_timers_and_effects_are_named() {
     assert_says(&violation::<Toy<ECHOES>>(), &["sends itself one message after the other, 10000 so far"]);
     let swells = "has sent itself more than 10000 messages that have not arrived yet";

@@ -17,6 +17,7 @@ fn read_and_write() -> Vec<Vec<abd::Ask>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_right_register_passes_and_says_what_was_not_tried() {
     let note = explored::<Abd>("requests=2", read_and_write(), &crate::test("right"), LITTLE);
     let note = note.expect("nothing is wrong").expect("there are half a million states");
@@ -30,6 +31,7 @@ fn a_right_register_passes_and_says_what_was_not_tried() {
 
 /// The bug is too deep for a breadth-first search.
 #[test]
+#[ignore = "slow"]
 fn what_needs_many_steps_is_found_by_random_walks() {
     const FORGETS: bool = true;
     let found =

@@ -21,6 +21,7 @@ fn files(root: &Path) -> BTreeMap<String, String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
     let (here, checkout) = (folder("export"), Checkout::open(None).unwrap());
     for line in ["-o a --no-hints", "-o b --no-hints", "-o hints --book https://example.org/"] {

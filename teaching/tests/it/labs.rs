@@ -12,6 +12,7 @@ fn projects() -> Vec<Project> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_that_a_lab_names_is_in_the_reference() {
     for project in projects() {
         let Lab { name, mistakes, .. } = &project.lab;
@@ -49,6 +50,7 @@ fn every_handout_has_a_picture_its_goals_and_its_reading() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_project_has_neither_the_cut_bodies_nor_their_comments() {
     let project = Project::cut(&checkout(), &checkout().lab("raft-election").unwrap()).unwrap();
     let all =

@@ -14,6 +14,7 @@ fn has_text(path: &Path, text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_file_names_the_checkout_or_the_projects_folder() {
     let (here, checkout) = (folder("no-paths"), Checkout::open(None).unwrap());
     for name in ["raft-election", "open-raft"] {
@@ -38,6 +39,7 @@ fn with_a_repository_nothing_is_copied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_moved_project_gives_the_same_hints_by_itself() {
     let here = folder("own-hints");
     assert_eq!(lab(&here, "start ping").0, Some(0));

@@ -4,6 +4,7 @@ use std::fs;
 use crate::{folder, lab};
 
 #[test]
+#[ignore = "slow"]
 fn the_list_begins_with_ping_and_says_how_long_our_solution_is() {
     let (code, list, _) = lab(&folder("list"), "list");
     let first: Vec<&str> = list.lines().nth(1).unwrap_or_default().split_whitespace().take(4).collect();

@@ -29,6 +29,7 @@ fn read(file: &[u8]) -> Vec<ExportTraceServiceRequest> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn otlp_lines_read_back_equal() {
     let spans = tell_run(1, &record(1));
     let requests = read(&otlp_file(&spans));
@@ -38,6 +39,7 @@ fn otlp_lines_read_back_equal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
     let file = otlp_file(&tell_run(1, &record(1)));
     assert!(lines(&file).count() > 6, "there is more than a line a service");
@@ -55,6 +57,7 @@ fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let spans = tell_run(1, &record(1));
     let back = seen::loaded(&jaeger_file(&spans));
@@ -69,6 +72,7 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
 
 /// Jaeger's page lists what it loads by time, the latest first. After the last change of leader, this run still has calls.
 #[test]
+#[ignore = "slow"]
 fn jaegers_page_lists_the_changes_of_leader_first() {
     let spans = tell_run(1, &record(1));
     let mut roots = seen::loaded(&jaeger_file(&spans));
@@ -86,6 +90,7 @@ fn jaegers_page_lists_the_changes_of_leader_first() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_begin_in_the_year_2000() {
     let spans = tell_run(1, &record(1));
     let first = seen::loaded(&jaeger_file(&spans)).iter().map(|span| span.start).min();
@@ -93,6 +98,7 @@ fn files_begin_in_the_year_2000() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_seed_gives_the_same_bytes() {
     let files = |seed| {
         let spans = tell_run(seed, &record(seed));

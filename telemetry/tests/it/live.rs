@@ -135,6 +135,7 @@ fn a_run_that_is_exported_twice_is_two_runs_to_the_collector() {
 
 /// A collector behaves like this when its queue is full, or while it starts.
 #[test]
+#[ignore = "slow"]
 fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
     let spans = run();
     let scripts: [fn(usize) -> Reply; 3] = [
@@ -167,6 +168,7 @@ fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_collector_that_stays_busy_is_given_up() {
     let spans = run();
     let refused = |script, attempts: usize, said: &str| {
@@ -191,6 +193,7 @@ fn a_collector_that_stays_busy_is_given_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rejected_span_does_not_end_an_export() {
     let spans = run();
     let script = |nth| match nth {

@@ -62,6 +62,7 @@ fn leaders(steps: &[Step<'static, Ballot>]) -> Vec<(Time, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
     for seed in 1..=5 {
         let steps = record(seed);
@@ -85,6 +86,7 @@ fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_election_tells_its_verdict_and_what_each_server_said() {
     let mut said = BTreeSet::new();
     for seed in 1..=5 {

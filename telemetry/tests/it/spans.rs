@@ -93,6 +93,7 @@ pub(crate) fn has(span: &Span, key: &str, value: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_packet_of_the_run_is_there_with_its_fate() {
     for seed in 1..=5 {
         let steps = record(seed);

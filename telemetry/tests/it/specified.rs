@@ -77,6 +77,7 @@ fn web_server() -> SocketAddr {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
     let spans = run();
     let error = deliver(&at(web_server()), &spans).expect_err("it speaks HTTP/1.1");
@@ -99,6 +100,7 @@ fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_connection_that_breaks_is_opened_again_and_nothing_is_lost() {
     let spans = run();
     let ((grpc, at_grpc), (http, at_http)) = (over_grpc(|_| Reply::Accepts), over_http(|_| Reply::Accepts));
@@ -143,6 +145,7 @@ fn a_time_that_a_collector_asks_for_is_one_at_least() {
 const DATES: &str = "Date: Wed, 21 Oct 2015 07:28:00 GMT\r\nRetry-After: Wed, 21 Oct 2015 07:29:30 GMT\r\n";
 
 #[test]
+#[ignore = "slow"]
 fn the_environment_chooses_json_compression_and_headers() {
     let spans = run();
     let ((grpc, at_grpc), (http, at_http)) = (over_grpc(|_| Reply::Accepts), over_http(|_| Reply::Accepts));

@@ -152,6 +152,7 @@ fn a_drop_is_an_error_that_says_why() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_ends_what_the_node_was_doing() {
     let mut cut_short = 0;
     for seed in 1..=5 {

@@ -77,6 +77,7 @@ proptest! {
 
     /// The reported edits of each operation turn the old text into the new one, and move each cursor with the character after it.
     #[test]
+    #[ignore = "slow"]
     fn an_editor_can_follow(steps in steps(60)) {
         let mut editors = [7, 2, 5].map(Editor::new);
         for step in &steps {
@@ -100,6 +101,7 @@ proptest! {
 
     /// Anna edits while others write. Then she undoes it all, and the others' text is left, as if she had done nothing.
     #[test]
+    #[ignore = "slow"]
     fn what_was_done_can_be_undone(before in "[a-z]{0,12}", steps in steps(40), joined in any::<u64>()) {
         let base = typed(1, &before);
         let copy = |replica| copy_of(&base, replica);

@@ -116,6 +116,7 @@ pub(crate) fn share(place: f64, len: usize) -> usize {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn each_step_has_the_result_of_the_model(steps in steps(60)) {
         let mut trial = Trial::after(&[]);
         for step in &steps {
@@ -129,6 +130,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_saved_text_loads_with_its_history(steps in steps(60)) {
         for (text, _) in &Trial::after(&steps).0 {
             let saved = text.save();
@@ -141,6 +143,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn operations_may_come_in_pieces_and_again(steps in steps(40), cuts in prop::collection::vec(0u64..30, REPLICAS)) {
         let mut trial = Trial::after(&steps);
         trial.everybody_hears_of_all();

@@ -86,6 +86,7 @@ fn bytes_that_were_cut_short_or_altered_are_an_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
     let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(1));
     let (mut loaded, mut refused) = (0, 0);
@@ -118,6 +119,7 @@ fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn altered_operations_with_a_right_checksum_are_refused_or_carried_out() {
     let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(2));
     let (mut applied, mut refused) = (0, 0);

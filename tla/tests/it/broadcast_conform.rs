@@ -8,6 +8,7 @@ use crate::conform::{Corruptions, Runs, are_behaviours_with, copies_are_rejected
 const RUNS: Runs = Runs { seeds: 3, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 300 };
 
 #[test]
+#[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
     are_behaviours_with::<Broadcast>(&RUNS, Broadcast::config, &["Restart", "Send", "Deliver", "PassOn"]);
     for guarantee in [Guarantee::BestEffort, Guarantee::Reliable, Guarantee::Fifo] {
@@ -17,6 +18,7 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_are_rejected() {
     let runs = Runs { nodes: &[3], faults: &[Fault::Loss, Fault::Crash], ..RUNS };
     copies_are_rejected::<Broadcast>(&runs, &CORRUPTIONS);

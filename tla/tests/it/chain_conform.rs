@@ -34,17 +34,20 @@ const UPDATES: &[&str] = &[
 const JOINS: &[&str] = &["Exclude", "Admit", "SendState", "HandleState", "HandOver", "SendJoined", "Promote"];
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_a_chain_are_behaviours_of_the_spec() {
     are_behaviours::<Chain>(&RUNS, UPDATES);
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_craq_are_behaviours_of_the_spec() {
     are_behaviours::<Craq>(&RUNS, UPDATES);
 }
 
 /// A master that is often wrong, small messages, and a tail that keeps the last word for long.
 #[test]
+#[ignore = "slow"]
 fn runs_with_many_joins_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 6, operations: 40, ..RUNS };
     are_behaviours_with::<Chain>(&runs, |nodes| hasty(Chain::config(nodes)), JOINS);
@@ -53,6 +56,7 @@ fn runs_with_many_joins_are_behaviours_of_the_spec() {
 
 /// Servers lose their disks, and receive the state again.
 #[test]
+#[ignore = "slow"]
 fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
     const LOST: &[&str] = &["NameFirst", "Wipe", "Name", "Admit", "HandleState", "Promote"];
     let faults = &[Fault::Loss, Fault::Duplication, Fault::Crash, Fault::Wipe];
@@ -64,6 +68,7 @@ fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
 
 /// The spec models CRAQ's eventual mode, but gives no guarantee for it.
 #[test]
+#[ignore = "slow"]
 fn runs_of_the_eventual_mode_are_behaviours_of_the_spec() {
     let eventual = |nodes| Config { reads: Reads::Eventual, ..Craq::config(nodes) };
     are_behaviours_with::<Craq>(&Runs { seeds: 4, ..RUNS }, eventual, &["AnswerAnyhow", "Commit"]);
@@ -71,6 +76,7 @@ fn runs_of_the_eventual_mode_are_behaviours_of_the_spec() {
 
 /// Slow enough that objects are dirty when they are read.
 #[test]
+#[ignore = "slow"]
 fn dirty_reads_are_behaviours_of_the_spec() {
     let runs =
         Runs { seeds: 6, nodes: &[6], operations: 150, faults: &[Fault::Loss, Fault::Crash], actions: 1_500 };
@@ -78,6 +84,7 @@ fn dirty_reads_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_chain_is_followed_without_a_detour() {
     let runs =
         Runs { seeds: 1, nodes: &[4], operations: 300, faults: &[Fault::Loss, Fault::Crash], actions: 1_000 };
@@ -85,11 +92,13 @@ fn a_chain_is_followed_without_a_detour() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_a_chain_are_rejected() {
     copies_are_rejected::<Chain>(&CORRUPTED, &CORRUPTIONS);
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_craq_are_rejected() {
     copies_are_rejected::<Craq>(&CORRUPTED, &CORRUPTIONS);
 }

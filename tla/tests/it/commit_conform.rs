@@ -22,6 +22,7 @@ fn are_behaviours<A: Conforms<Node: Node<Config = Config>>>(operations: u64, act
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_two_phase_commit_are_behaviours_of_the_spec() {
     are_behaviours::<Commit<TwoPhase>>(
         120,
@@ -31,6 +32,7 @@ fn runs_of_two_phase_commit_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_three_phase_commit_are_behaviours_of_the_spec() {
     are_behaviours::<Commit<ThreePhase>>(
         120,
@@ -41,6 +43,7 @@ fn runs_of_three_phase_commit_are_behaviours_of_the_spec() {
 
 /// Three acceptors for each participant of each call make for long runs of few calls.
 #[test]
+#[ignore = "slow"]
 fn runs_of_paxos_commit_are_behaviours_of_the_spec() {
     are_behaviours::<Commit<PaxosCommit>>(
         40,
@@ -50,6 +53,7 @@ fn runs_of_paxos_commit_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_two_phase_commit_are_rejected() {
     let corruptions = Corruptions {
         needed: &["Begin", "Prepare", "HandleVote", "Decide"],
@@ -67,6 +71,7 @@ fn corrupted_copies_of_two_phase_commit_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_three_phase_commit_are_rejected() {
     let runs = Runs { faults: &[Fault::Duplication, Fault::Crash], ..CORRUPTED };
     let corruptions = Corruptions {
@@ -78,6 +83,7 @@ fn corrupted_copies_of_three_phase_commit_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_paxos_commit_are_rejected() {
     let corruptions = Corruptions {
         needed: &["Prepare", "StartBallot", "Propose", "Decide"],

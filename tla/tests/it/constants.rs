@@ -24,6 +24,7 @@ struct Exceptions {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_constant_is_at_least_two_in_some_model() {
     let shelf = shelf();
     let lacking: Vec<_> =

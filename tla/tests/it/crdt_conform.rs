@@ -19,6 +19,7 @@ fn tagging<C>(runs: &Runs, config: C) -> Setting<C> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
     are_behaviours_under::<Crdt>(&RUNS, &tagging(&RUNS, Crdt::config), SEEN);
     // So little is kept that the whole state is often sent.
@@ -30,11 +31,13 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
 
 /// Validation time then depends only on the length of the run.
 #[test]
+#[ignore = "slow"]
 fn a_run_fits_in_one_way() {
     assert!(followed_at_once::<Crdt>(&RUNS, 3) >= 100);
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_are_rejected() {
     let runs = Runs { faults: &[Fault::Loss, Fault::Crash], ..RUNS };
     copies_are_rejected_under::<Crdt>(&runs, &tagging(&runs, Crdt::config), &CORRUPTIONS);

@@ -32,11 +32,13 @@ macro_rules! algorithms {
             use super::*;
 
             #[test]
+            #[ignore = "slow"]
             fn no_edited_run_conforms() {
                 edits_are_rejected::<$algorithm>($nodes, &$edits.concat());
             }
 
             #[test]
+            #[ignore = "slow"]
             fn fifty_short_runs_conform() {
                 short_runs_conform::<$algorithm>(&[$nodes]);
             }
@@ -232,6 +234,7 @@ fn edits_are_rejected<A: Conforms>(nodes: u32, edits: &[Edit]) {
 
 /// A process that is killed records no crash, and a real network reports nothing about its packets.
 #[test]
+#[ignore = "slow"]
 fn a_run_conforms_with_nothing_but_its_boots_inputs_and_syncs() {
     let mut run = recorded::<FullRaft>(3, &[Fault::Crash]);
     assert!(run.iter().filter(|step| is(&step["what"], "crashed")).count() >= 3, "its nodes crash");

@@ -10,6 +10,7 @@ const NO_PROMISES: &[&str] = &["TypeOK", "QuorumsIntersect", "ConfigsIntersect"]
 
 /// An edit is checked by the engine that checks its model, so `scripts/tlc` has the others.
 #[test]
+#[ignore = "slow"]
 fn each_wrong_edit_of_a_spec_is_noticed() {
     let shelf = shelf();
     let when = |edit: &Edit| shelf.model(&edit.model).expect(&edit.what).when;
@@ -53,6 +54,7 @@ fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
 
 /// A property that nothing breaks may be a tautology.
 #[test]
+#[ignore = "slow"]
 fn every_property_is_broken_by_a_bug_or_by_an_edit() {
     let shelf = shelf();
     let mut broken = BTreeSet::new();

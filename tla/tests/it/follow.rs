@@ -43,6 +43,7 @@ fn rejected(events: &[Value], matched: usize, words: &str, conjunct: &str, state
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_the_spec_does_is_accepted_and_so_is_its_beginning() {
     let events = a_pre_vote();
     for up_to in 0..=events.len() {
@@ -80,6 +81,7 @@ fn another_state_than_was_seen_is_told_as_such() {
 
 /// For each rule that a leader or a voter could break, the rejection names its conjunct.
 #[test]
+#[ignore = "slow"]
 fn a_broken_rule_is_named() {
     let vote = |from: &str, last_index: u64| json!({"type": "RequestVote", "term": 1, "from": from, "lastTerm": 0, "lastIndex": last_index});
     let entries = json!([{"term": 1, "call": "no-op"}]);
@@ -172,6 +174,7 @@ fn throw(faces: u32) -> Value {
 
 /// The trace does not say what was thrown, so each face gives a matching state.
 #[test]
+#[ignore = "slow"]
 fn a_trace_that_fits_in_very_many_ways_has_no_verdict() {
     let shelf = dice("");
     let followed = |faces| follow(&shelf, "dice/Dice", &[], &[throw(faces), throw(1)]);
@@ -219,6 +222,7 @@ fn an_exported_trace_has_the_same_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_examples_for_tlc_are_accepted() {
     let folders = fs::read_dir(env!("CARGO_MANIFEST_DIR")).expect("the crate is there").flatten();
     let files = folders.filter_map(|folder| fs::read_dir(folder.path()).ok()).flatten().flatten();
@@ -245,6 +249,7 @@ fn a_choice_is_kept_open_wherever_it_falls() {
 
 /// A copy has the verdict that it would have alone, though only its end is followed.
 #[test]
+#[ignore = "slow"]
 fn a_copy_is_judged_from_where_it_differs() {
     let shelf = SpecDir::unpack().expect("a temporary folder");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];

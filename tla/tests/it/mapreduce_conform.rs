@@ -12,6 +12,7 @@ use crate::conform::{
 const RUNS: Runs = Runs { seeds: 6, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 600 };
 
 #[test]
+#[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
     const OFTEN: &[&str] = &[
         "Accept",
@@ -31,12 +32,14 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
 
 /// Each step says all that the spec has to know, so the time that it takes grows with the run and not with the choices.
 #[test]
+#[ignore = "slow"]
 fn a_run_leaves_the_spec_no_choice() {
     let followed = followed_at_once::<MapReduce>(&Runs { actions: 2_000, ..RUNS }, 1);
     assert!(followed > 1_000, "only {followed} actions");
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_are_rejected() {
     copies_are_rejected::<MapReduce>(&RUNS, &CORRUPTIONS);
 }

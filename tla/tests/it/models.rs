@@ -12,6 +12,7 @@ use synod_tla::{Engine, Model, SpecDir, When};
 
 /// The models that take a second or so, as many at a time as there are cores.
 #[test]
+#[ignore = "slow"]
 fn every_quick_model_comes_out_as_expected() {
     let shelf = shelf();
     let is_quick = |model: &&Model| model.when == When::Test && model.engines.contains(&Engine::TlaChecker);

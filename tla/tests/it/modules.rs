@@ -250,6 +250,7 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
 
 /// The checks of wrong edits skip the translation, so both readers have to agree.
 #[test]
+#[ignore = "slow"]
 fn an_edited_copy_of_a_spec_has_the_same_states() {
     let shelf = SpecDir::unpack().expect("a temporary folder");
     let unvetted = SpecDir::unpack().expect("a temporary folder").unvetted();

@@ -21,6 +21,7 @@ fn runs_of_one_decree_are_behaviours_of_the_spec() {
 
 /// Once a value is chosen, only a restarted node begins a ballot: it takes minutes until there are enough to corrupt.
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_one_decree_are_rejected() {
     let runs = Runs { seeds: 8, nodes: &[3, 5], operations: 1_000, faults: &Fault::DEFAULT, actions: 300 };
     let corruptions = Corruptions {
@@ -37,6 +38,7 @@ fn corrupted_copies_of_one_decree_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_a_log_are_behaviours_of_the_spec() {
     are_behaviours::<MultiPaxos>(
         &LOGS,
@@ -56,6 +58,7 @@ fn runs_of_a_log_are_behaviours_of_the_spec() {
 
 /// The logs are compacted all the time, messages are small, and the phase 2 quorum is not a majority.
 #[test]
+#[ignore = "slow"]
 fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
     let config = |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
@@ -71,6 +74,7 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
 
 /// Crashes undo what servers did before they sent pings and pongs, and boots leave most of the log to later steps.
 #[test]
+#[ignore = "slow"]
 fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() {
     let config = |nodes| Config { window: 2, max_slots_per_message: 2, ..MultiPaxos::config(nodes) };
     let runs = Runs { seeds: 4, nodes: &[3], operations: 60, faults: &[Fault::Crash], actions: 1_800 };
@@ -92,6 +96,7 @@ fn churning(runs: &Runs, snapshot_every: usize) -> Setting<impl Fn(u32) -> Confi
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 8, nodes: &[5, 4], operations: 150, faults: &Fault::DEFAULT, actions: 2_500 };
     are_behaviours_under::<MultiPaxos>(
@@ -110,6 +115,7 @@ fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_is_followed_without_a_detour() {
     let runs =
         Runs { seeds: 1, nodes: &[3], operations: 800, faults: &[Fault::Loss, Fault::Crash], actions: 1_000 };
@@ -123,6 +129,7 @@ const OF_A_LOG: Corruptions = Corruptions {
 };
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_a_log_are_rejected() {
     let runs =
         Runs { seeds: 3, nodes: &[3], operations: 40, faults: &[Fault::Loss, Fault::Crash], actions: 400 };
@@ -131,6 +138,7 @@ fn corrupted_copies_of_a_log_are_rejected() {
 
 /// These copies also corrupt the sets of acceptors.
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_a_log_that_says_who_decides_are_rejected() {
     let runs =
         Runs { seeds: 2, nodes: &[4], operations: 100, faults: &[Fault::Loss, Fault::Crash], actions: 500 };

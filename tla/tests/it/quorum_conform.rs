@@ -21,6 +21,7 @@ fn deleting() -> Setting<impl Fn(u32) -> ConfigOf<Dynamo>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_registers_are_behaviours_of_the_spec() {
     are_behaviours::<Abd>(
         &RUNS,
@@ -29,6 +30,7 @@ fn runs_of_registers_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_dynamo_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 2, ..RUNS };
     are_behaviours_under::<Dynamo>(&runs, &deleting(), &["Write", "AnswerPut", "EndCensus", "HandleForget"]);
@@ -45,6 +47,7 @@ fn runs_of_dynamo_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn so_are_runs_in_which_disks_are_lost() {
     let runs = Runs { seeds: 5, nodes: &[5], operations: 20, faults: &[Fault::Wipe], ..RUNS };
     let setting = runs.with(|nodes| Dynamo::losing_disks(Dynamo::config(nodes)));
@@ -53,11 +56,13 @@ fn so_are_runs_in_which_disks_are_lost() {
 
 /// Validation time then depends only on the length of the run.
 #[test]
+#[ignore = "slow"]
 fn a_run_fits_in_one_way() {
     assert!(followed_at_once::<Abd>(&FEW, 3) >= 100 && followed_at_once::<Dynamo>(&FEW, 3) >= 100);
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_registers_are_rejected() {
     let corruptions = Corruptions {
         needed: &["Begin", "ChooseTag", "WriteBack", "StoreOwn"],
@@ -74,6 +79,7 @@ fn corrupted_copies_of_registers_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_dynamo_are_rejected() {
     let corruptions = Corruptions {
         needed: &["Write", "BeginGet"],

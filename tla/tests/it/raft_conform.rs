@@ -6,6 +6,7 @@ use synod_simulator::Fault;
 use crate::conform::{Corruptions, Runs, are_behaviours, copies_are_rejected, followed_at_once, one_more};
 
 #[test]
+#[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 6, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 2_500 };
     are_behaviours::<Raft>(
@@ -15,6 +16,7 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_are_rejected() {
     let runs =
         Runs { seeds: 3, nodes: &[3], operations: 40, faults: &[Fault::Loss, Fault::Crash], actions: 400 };
@@ -47,6 +49,7 @@ fn committed_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
 
 /// Validation explores exactly one state per action, which bounds its time.
 #[test]
+#[ignore = "slow"]
 fn five_thousand_actions_are_followed_without_a_detour() {
     let runs =
         Runs { seeds: 1, nodes: &[3], operations: 800, faults: &[Fault::Loss, Fault::Crash], actions: 5_000 };

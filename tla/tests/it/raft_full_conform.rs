@@ -39,6 +39,7 @@ fn with_everything(nodes: u32) -> Settings {
 }
 
 #[test]
+#[ignore = "slow"]
 fn usual_runs_under_all_faults_are_behaviours_of_the_spec() {
     let runs =
         Runs { seeds: 3, nodes: &[3, 5, 1], operations: 60, faults: &Fault::WITH_WIPE, actions: 1_500 };
@@ -58,17 +59,20 @@ fn are_behaviours_after(change: fn(&mut Settings), must_be_seen: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_without_early_sends_are_behaviours_of_the_spec() {
     are_behaviours_after(|it| it.send_early = false, &["SendHeartbeat", "TakeSnapshot", "AnswerReads"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_with_snapshots_in_pieces_are_behaviours_of_the_spec() {
     are_behaviours_after(|it| it.snapshot_piece_bytes = Some(1), &["TakeSnapshot"]);
 }
 
 /// Each copy ends with the action that must not be possible, so that nothing after it can be the reason for its rejection.
 #[test]
+#[ignore = "slow"]
 fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
     let shelf = SpecDir::unpack().expect("a temporary folder");
     let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
@@ -100,6 +104,7 @@ fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
 
 /// Earlier versions named no disk in an election, and their traces are still accepted.
 #[test]
+#[ignore = "slow"]
 fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     let shelf = SpecDir::unpack().expect("a temporary folder");
     let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };

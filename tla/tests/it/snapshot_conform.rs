@@ -26,6 +26,7 @@ fn unaligned(nodes: u32) -> stream::Config {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_with_markers_and_with_colours_are_behaviours_of_the_spec() {
     let seen = ["Send", "Receive", "Begin", "Record", "TakeMarker", "Report", "Collect"];
     are_behaviours_under::<Snapshot>(&CUTS, &crashing(Snapshot::config), &seen);
@@ -36,6 +37,7 @@ fn runs_with_markers_and_with_colours_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_a_stream_are_behaviours_of_the_spec() {
     let seen = ["Process", "QueueBarrier", "Align", "Complete", "Begin", "Restore"];
     are_behaviours_under::<Stream>(&STREAMS, &crashing(Stream::config), &seen);
@@ -44,6 +46,7 @@ fn runs_of_a_stream_are_behaviours_of_the_spec() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_snapshots_are_rejected() {
     let runs = Runs { nodes: &[3], faults: &[Fault::Loss, Fault::Crash], ..CUTS };
     let corruptions = Corruptions {
@@ -59,6 +62,7 @@ fn corrupted_copies_of_snapshots_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn corrupted_copies_of_a_stream_are_rejected() {
     let runs = Runs { nodes: &[5], faults: &[Fault::Loss, Fault::Crash], actions: 300, ..STREAMS };
     let corruptions = Corruptions {

@@ -160,6 +160,7 @@ fn bytes_that_nobody_wrote_are_no_clock() {
 /// Sixteen bits of checksum see every alteration of up to sixteen bits in a row (`laws.rs` tries single ones). Of others, they miss one in
 /// 65,536 at most.
 #[test]
+#[ignore = "slow"]
 fn few_alterations_pass_for_another_clock() {
     let clock = VectorClock::<Sparse>::of((1..=3).map(|process| (ProcessId(process), 1000 * process)));
     let bytes = clock.expect("sparse").to_bytes();

@@ -55,6 +55,7 @@ proptest! {
 
     /// Whatever clients do: a value is current at a server if it arrived there, and no write that arrived had seen it.
     #[test]
+    #[ignore = "slow"]
     fn the_values_are_exactly_the_concurrent_writes(steps in steps()) {
         let mut servers = vec![Siblings::default(); SERVERS];
         let mut arrived = vec![BTreeSet::new(); SERVERS];

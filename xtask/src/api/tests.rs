@@ -60,6 +60,7 @@ fn verdict(root: &Path) -> Result<String, String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn breaks_in_the_code_fail_and_other_changes_pass() {
     let root = release("code");
     edit(&root, "base/Cargo.toml", "0.1.0", "0.2.0");
@@ -83,6 +84,7 @@ fn breaks_in_the_code_fail_and_other_changes_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn paths_follow_re_exports_and_a_missing_json_fails() {
     let root = release("paths");
     let folder = root.join("target");

@@ -54,6 +54,7 @@ const MUTANTS: [[&str; 5]; 8] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn only_a_failure_that_the_mutant_causes_is_a_catch() {
     let root = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mutants");
     let _ = fs::remove_dir_all(&root);

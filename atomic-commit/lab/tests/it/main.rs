@@ -80,6 +80,7 @@ fn the_smallest_scope_of_paxos_commit_holds() {
 
 /// The search finds the classic counterexample by itself: one side pre-commits and commits, and the other aborts.
 #[test]
+#[ignore = "slow"]
 fn a_partition_breaks_three_phase_commit() {
     let violated =
         checks::swept::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).violated;

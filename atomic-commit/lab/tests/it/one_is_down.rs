@@ -38,6 +38,7 @@ fn costs_the_same_at_the_end<P: CommitProtocol>() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_participant_that_stays_down_costs_no_more_from_second_to_second() {
     costs_the_same_at_the_end::<TwoPhase>();
     costs_the_same_at_the_end::<ThreePhase>();

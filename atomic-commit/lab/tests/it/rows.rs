@@ -4,6 +4,7 @@ use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks::has_rows;
 
 #[test]
+#[ignore = "slow"]
 fn two_phase_commit_tells_who_refused_and_who_is_in_doubt() {
     has_rows::<Commit<TwoPhase>>(
         200,
@@ -15,6 +16,7 @@ fn two_phase_commit_tells_who_refused_and_who_is_in_doubt() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_phase_commit_tells_who_took_over() {
     has_rows::<Commit<ThreePhase>>(
         200,
@@ -28,6 +30,7 @@ fn three_phase_commit_tells_who_took_over() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn paxos_commit_tells_which_acceptors_took_a_vote_and_who_went_on() {
     has_rows::<Commit<PaxosCommit>>(
         200,

@@ -26,6 +26,7 @@ impl Observer<BroadcastNode> for Lag {
 
 /// A server that was down must receive its backlog faster than new messages arrive.
 #[test]
+#[ignore = "slow"]
 fn a_server_of_a_broadcast_catches_up_while_the_load_goes_on() {
     let mut config = down(config::<Broadcast>(1, &size(3, 1_000_000, 5), &[]), &[3], SECOND);
     config.clients = 20;

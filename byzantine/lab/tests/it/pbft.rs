@@ -32,6 +32,7 @@ fn one_liar_too_many_breaks_pbft() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {
     let rows = [
         ("view : n leads after n", "election: won,  of  votes"),

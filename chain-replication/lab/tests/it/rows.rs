@@ -3,6 +3,7 @@ use synod_chain_replication_lab::chain::Chain;
 use synod_lab_checks::has_rows;
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_joins_a_chain_is_a_story() {
     has_rows::<Chain>(
         200,

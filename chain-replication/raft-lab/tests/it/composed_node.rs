@@ -156,6 +156,7 @@ proptest! {
     /// Tests three masters with a chain of two, and one master with a chain of one. For any messages, timers and requests, each action
     /// writes one record, terms and epochs never decrease, and the disk matches the memory.
     #[test]
+    #[ignore = "slow"]
     fn a_composed_node_survives_whatever_comes(
         (nodes, id) in select(vec![(5, 1), (5, 1), (5, 4), (5, 5), (2, 1), (2, 2)]),
         inputs in vec(whatever(), 0..60),

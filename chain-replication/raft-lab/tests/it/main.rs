@@ -19,6 +19,7 @@ fn a_long_sweep_of_chain_raft_reaches_every_goal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_chain_with_masters_and_the_simulator_keep_the_contract() {
     checks::keeps_the_contract::<ChainRaft>([2, 4, 6, 7]);
 }

@@ -8,6 +8,7 @@ const STORY: &str =
     "clients on; until 300000; cut n1 n2; ask n3 x=7; until 450000; crash n3; step; until 900000";
 
 #[test]
+#[ignore = "slow"]
 fn the_listed_commands_give_the_same_run_however_the_clock_was_divided() {
     let mut one = session("raft", 5);
     let state =
@@ -71,6 +72,7 @@ fn a_message_that_arrives_instead_shows_the_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_simulated_run_is_continued_in_the_state_that_its_timeline_shows() {
     use synod_cli_debugger::steps::until;
     use synod_lab::{

@@ -48,6 +48,7 @@ fn leaders(state: &Json) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_algorithm_runs_under_the_clock_and_its_export_replays() {
     for entry in ALGORITHMS {
         let (name, subject) = (entry.name(), &entry.subject);
@@ -67,6 +68,7 @@ fn every_algorithm_runs_under_the_clock_and_its_export_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
     for entry in ALGORITHMS {
         let mut session = session(entry.name(), entry.subject.least_nodes.max(3));

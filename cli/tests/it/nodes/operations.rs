@@ -35,6 +35,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_is_ready_when_it_has_a_leader_and_has_caught_up() {
     let cluster = Cluster::new("nodes-ready", 3);
     cluster.edit(|text| text + "[settings]\nsnapshot_after_bytes = 1\n");
@@ -60,6 +61,7 @@ fn a_node_is_ready_when_it_has_a_leader_and_has_caught_up() {
 
 #[cfg(feature = "algorithms")]
 #[test]
+#[ignore = "slow"]
 fn a_node_of_any_algorithm_becomes_ready_and_only_some_need_peers() {
     for (algorithm, nodes, is_ready_alone) in
         [("multipaxos", 3, false), ("chain", 4, false), ("abd", 3, false), ("crdt", 3, true)]
@@ -74,6 +76,7 @@ fn a_node_of_any_algorithm_becomes_ready_and_only_some_need_peers() {
 
 /// The survivor of two nodes can win no election, unless the leader votes for it before it goes.
 #[test]
+#[ignore = "slow"]
 fn a_leader_hands_over_before_it_shuts_down() {
     let cluster = Cluster::new("nodes-hand-over", 2);
     cluster.edit(|text| text + "[settings]\nelection_timeout = \"1s..2s\"\n");
@@ -87,6 +90,7 @@ fn a_leader_hands_over_before_it_shuts_down() {
 
 /// The change of members waits for n3, which never starts.
 #[test]
+#[ignore = "slow"]
 fn a_leader_does_not_wait_for_a_hand_over_that_is_denied() {
     let cluster = Cluster::new("nodes-hand-over-denied", 3);
     let settings = "members = [1, 2]\nspares = [3]\nelection_timeout = \"2s..3s\"";
@@ -102,6 +106,7 @@ fn a_leader_does_not_wait_for_a_hand_over_that_is_denied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_follows_new_addresses_and_ignores_other_changes() {
     let cluster = Cluster::new("nodes-addresses", 2);
     let (mut first, second) = (cluster.start("--id 1"), cluster.start("--id 2"));
@@ -126,6 +131,7 @@ fn a_node_follows_new_addresses_and_ignores_other_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_warns_of_its_certificate_and_reads_a_new_one() {
     let cluster = Cluster::new("nodes-certificates", 1);
     cluster.edit(|text| format!("certs = \"certs\"\n{text}"));
@@ -151,6 +157,7 @@ fn a_node_warns_of_its_certificate_and_reads_a_new_one() {
 /// Other systems allow a process fewer file descriptors.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn clients_cannot_keep_a_peer_out_and_hear_why_they_are_refused() {
     let cluster = Cluster::new("nodes-crowd", 2);
     let mut first = cluster.start("--id 1");
@@ -174,6 +181,7 @@ fn clients_cannot_keep_a_peer_out_and_hear_why_they_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_does_not_read_holds_a_bounded_number_of_bytes() {
     let cluster = Cluster::new("nodes-unread", 1);
     let _node = cluster.start("--id 1");
@@ -190,6 +198,7 @@ fn a_client_that_does_not_read_holds_a_bounded_number_of_bytes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_environment_names_the_node_whose_disk_is_replaced() {
     let cluster = Cluster::new("nodes-variable", 3);
     let start = |id| cluster.start_after("export SYNOD_REPLACED_DISK=n2:1", &format!("--id {id}"));
@@ -202,6 +211,7 @@ fn the_environment_names_the_node_whose_disk_is_replaced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_keeps_its_store_private_and_below_its_limit() {
     use std::os::unix::fs::PermissionsExt;
     let cluster = Cluster::new("nodes-store-limit", 1);
@@ -222,6 +232,7 @@ fn a_node_keeps_its_store_private_and_below_its_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_counts_the_lines_that_it_cannot_log_and_ends_with_goaway() {
     let cluster = Cluster::new("nodes-goaway", 1);
     // The pipe has no active reader, and `yes` fills it.

@@ -176,6 +176,7 @@ fn traceparent(digit: &str, flags: &str) -> String {
 const JSON: &str = "export OTEL_EXPORTER_OTLP_PROTOCOL=http/json";
 
 #[test]
+#[ignore = "slow"]
 fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_every_node() {
     let (collector, cluster) = (Collector::start(), Cluster::new("spans-call", 2));
     // On a busy machine a sync takes longer than the usual election timeout.
@@ -214,6 +215,7 @@ fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_eve
 }
 
 #[test]
+#[ignore = "slow"]
 fn variables_name_the_resource_and_choose_the_sampler_and_metrics_have_units() {
     let (collector, cluster) = (Collector::start(), Cluster::new("spans-variables", 1));
     let variables = format!(
@@ -259,6 +261,7 @@ impl Drop for Cuttable {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_its_last_heartbeat() {
     let (collector, folder) = (Collector::start(), folder("spans-cut"));
     let port = format!("--port={}", synod_runtime::free_ports(103).expect("there are ports"));
@@ -306,6 +309,7 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
 
 #[cfg(feature = "algorithms")]
 #[test]
+#[ignore = "slow"]
 fn a_put_of_pbft_has_three_phases_and_a_view_change_has_its_votes() {
     let (collector, folder) = (Collector::start(), folder("spans-pbft"));
     let port = format!("--port={}", synod_runtime::free_ports(105).expect("there are ports"));

@@ -45,6 +45,7 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_node_of_raft_serves_the_store_over_tls() {
     let cluster = Cluster::new("store-raft", 3);
     cluster.edit(|text| format!("certs = \"certs\"\n{text}[settings]\nelection_timeout = \"500ms..1s\"\n"));
@@ -64,6 +65,7 @@ fn any_node_of_raft_serves_the_store_over_tls() {
 
 #[cfg(feature = "algorithms")]
 #[test]
+#[ignore = "slow"]
 fn multi_paxos_and_chains_serve_the_store() {
     let calm = "[settings]\ndetection_interval = \"2s\"";
     for (algorithm, settings) in [("multipaxos", ""), ("craq", calm)] {
@@ -75,6 +77,7 @@ fn multi_paxos_and_chains_serve_the_store() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
     let cluster = Cluster::new("store-limits", 1);
     let node = cluster.start("--id 1");
@@ -103,6 +106,7 @@ fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
 
 /// The folders are of the first release, so n1 and n2 know n3 as a node of that release until it starts.
 #[test]
+#[ignore = "slow"]
 fn names_are_stored_once_all_members_are_upgraded() {
     let cluster = Cluster::new("store-upgrade", 3);
     cluster.edit(|text| text.replace("\"test\"", "\"compat-raft\""));

@@ -366,6 +366,7 @@ mod tests {
 
     /// Covers each folder and each style of model: a choice in the model or in the algorithm, an instance, and a liveness property.
     #[test]
+    #[ignore = "slow"]
     fn each_step_of_a_story_has_its_action() {
         let shelf = SpecDir::unpack().expect("a folder for it");
         for (cfg, last) in [

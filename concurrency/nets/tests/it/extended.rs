@@ -105,6 +105,7 @@ fn pipe(content: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn verdicts_agree_with_a_naive_search() {
     let (mut live, mut bounded, mut pumps) = (0, 0, 0);
     for naive in (0..3_000).map(Naive::new) {

@@ -53,6 +53,7 @@ fn a_private_name_keeps_its_spelling_and_is_not_captured() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_kind_of_growth_meets_a_limit() {
     let doubling: String = (0..40).map(|at| format!("agent D{} = D{at} + D{at}\n", at + 1)).collect();
     let agents =

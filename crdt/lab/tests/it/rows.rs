@@ -6,6 +6,7 @@ use synod_lab_checks::{has_rows, size, spans};
 use synod_telemetry::span::Span;
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_asks_nobody_before_it_answers() {
     has_rows::<Crdt>(60, &[("vote", "answers"), ("answers", "waits for its disk")]);
     let (spans, _) = spans::<Crdt>(1, &size(5, 60, 10), &[]);

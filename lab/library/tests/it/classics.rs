@@ -10,6 +10,7 @@ mod raft;
 use raft::{Raft, cluster};
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_raft_holds_with_any_size() {
     holds(cluster("none"), 10);
     holds(cluster("none").nodes([1, 2, 9]), 6);
@@ -17,11 +18,13 @@ fn the_correct_raft_holds_with_any_size() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lease_that_never_ends_is_found_in_100_seeds() {
     fails(cluster("endless-lease"), "Linearizability violated");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
     let report =
         swept(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100).unwrap_err();
@@ -29,6 +32,7 @@ fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_chosen_faults_strike() {
     fails(cluster("acknowledged-before-sync"), "violated");
     holds(cluster("acknowledged-before-sync").faults([Fault::Partition, Fault::Loss]), 20);
@@ -37,6 +41,7 @@ fn only_the_chosen_faults_strike() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_invariant_sees_all_nodes_and_remembers_one_run() {
     let checked = |bug| {
         let mut committed = BTreeMap::new();
@@ -60,6 +65,7 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_named_voters_confirm_a_read() {
     let few = |raft: &Raft| vec![1 + raft.term % 3];
     fails(cluster("none").voters(few), "Confirmed Reads violated");

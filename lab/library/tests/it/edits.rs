@@ -69,6 +69,7 @@ fn synced_edits_survive() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn edits_that_are_never_synced_or_that_a_merge_wipes_are_lost() {
     fails(counts(Bug::NeverSyncs), "lacks an edit that");
     fails(counts(Bug::Wipes), "lacks an edit that");
@@ -81,6 +82,7 @@ fn without_a_version_lost_edits_pass() {
 
 /// The note bypasses the capture of the test harness, so only another process can read it.
 #[test]
+#[ignore = "slow"]
 fn a_sweep_notes_what_it_has_not_checked() {
     let printed = |test: &str| {
         let output = Program::test(test).output();

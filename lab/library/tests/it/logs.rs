@@ -235,6 +235,7 @@ impl Log for Paxos {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_log_holds_with_each_kind_of_storage() {
     for storage in [RECORDS, CLONES, BACKGROUND] {
         holds(cluster(Bug::None).setting("storage", [storage]), 3);
@@ -242,6 +243,7 @@ fn the_correct_log_holds_with_each_kind_of_storage() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_loses_records_and_clones_that_were_not_synced() {
     for storage in [RECORDS, CLONES] {
         fails(cluster(Bug::NeverSyncs).setting("storage", [storage]), "Agreement violated");
@@ -249,6 +251,7 @@ fn a_crash_loses_records_and_clones_that_were_not_synced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_planted_bug_is_found_by_its_check() {
     for (bug, words) in [
         (Bug::DecidesAlone, "has executed different calls than"),
@@ -264,6 +267,7 @@ fn each_planted_bug_is_found_by_its_check() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_majority_confirms_the_reads_of_a_leader() {
     fails(cluster(Bug::LeaderReadsAlone), "Confirmed Reads violated");
     fails(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability violated");

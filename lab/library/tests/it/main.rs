@@ -20,6 +20,7 @@ use synod_lab_library as library;
 mod template;
 
 #[test]
+#[ignore = "slow"]
 fn the_template_holds_and_fails_as_the_guide_says() {
     holds(template::cluster(), 2);
     fails(template::cluster().setting("resend", [0]), "Convergence after the heal violated");

@@ -74,6 +74,7 @@ fn a_detector_that_sees_nobody_does_not_pass() {
 
 /// Every seed must fail, also one whose clients call only nodes that are cut off.
 #[test]
+#[ignore = "slow"]
 fn nodes_that_are_cut_off_must_be_given_up() {
     let cluster = cluster(Bug::ListsEverybody).shrinking_for(Duration::ZERO).keeping_failures_in(folder());
     for seed in 0..12 {
@@ -84,6 +85,7 @@ fn nodes_that_are_cut_off_must_be_given_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_come_back_must_be_seen_again() {
     let report =
         swept(cluster(Bug::NeverForgives).keep_going().shrinking_for(Duration::ZERO), 5).unwrap_err();

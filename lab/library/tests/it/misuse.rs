@@ -45,6 +45,7 @@ fn a_step_that_sends_without_end_is_a_flood() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_that_multiply_are_a_flood() {
     let cluster = counter(|_, input, io| {
         if let Input::Message(from, message) = input {

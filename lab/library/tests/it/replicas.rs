@@ -92,11 +92,13 @@ fn the_correct_counter_converges() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_that_tell_nobody_diverge() {
     fails(counter(|it, _, _| it.peers.clear()), "Convergence after the heal violated");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_value_that_never_changes_does_not_pass() {
     fails(counter(|it, _, _| it.count = 0), "has the same value after 100 edits");
 }

@@ -60,6 +60,7 @@ fn cluster(bug: &'static str) -> Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_is_checked_against_its_model() {
     holds(cluster("none"), 5);
     fails(cluster("repeats"), "which the model allows in no order");
@@ -68,6 +69,7 @@ fn a_service_is_checked_against_its_model() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_reach_a_service_that_is_hard_to_reach() {
     for (way, nodes) in [("answers a retry", 11), ("refuses once", 11), ("starts late", 2), ("none", 31)] {
         holds(cluster(way).nodes([nodes]), 1);

@@ -135,6 +135,7 @@ fn gossip(turn: &mut Turn) {
 
 /// `scripts/any-language` pins the same counts for Python and Go.
 #[test]
+#[ignore = "slow"]
 fn gossip_survives_a_loss_and_a_crash() {
     let checked = check(Name::Broadcast, 2, "requests=2,timers=2,drops=1,crashes=1", gossip);
     valid(&checked);

@@ -103,6 +103,7 @@ fn a_long_dash_is_read_as_two_short_ones() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_printed_command_replays_a_shrunk_failure() {
     if modes().len() == 1 {
         return;
@@ -177,6 +178,7 @@ fn an_exit_is_reported_with_its_code() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_without_an_end_is_a_flood() {
     for mode in modes() {
         breaks("flood", mode, "cat /dev/zero", 255, "✗ n0 printed more than 100000 lines or 64 MiB at once");

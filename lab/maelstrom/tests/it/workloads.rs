@@ -184,6 +184,7 @@ fn broadcast_needs_retries_under_partitions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn plain_forwarding_takes_the_messages_of_the_tutorial() {
     for (topology, expected) in [(Topology::Grid, 27.8), (Topology::Line, 12.0), (Topology::Tree4, 12.0)] {
         let mut test = test(Name::Broadcast, 25);

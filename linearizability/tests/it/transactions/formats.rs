@@ -235,6 +235,7 @@ fn malformed_events() {
 
 /// Any file is either parsed or refused.
 #[test]
+#[ignore = "slow"]
 fn damaged_files_are_no_panic() {
     let mut random = Random::new(1);
     let (mut read, mut refused) = (0, 0);

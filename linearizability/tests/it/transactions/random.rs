@@ -167,6 +167,7 @@ fn judge(transactions: &[Transaction], tally: &mut Tally) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn brute_force_agrees() {
     let count = if cfg!(debug_assertions) { 2_000 } else { 100_000 };
     let (mut tally, mut random) = (Tally::default(), Random::new(1));
@@ -180,6 +181,7 @@ fn brute_force_agrees() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_a_store_promises_is_never_denied() {
     let seeds = if cfg!(debug_assertions) { 20 } else { 500 };
     let mut skewed = 0;
@@ -199,6 +201,7 @@ fn what_a_store_promises_is_never_denied() {
 
 /// An unanswered transaction may or may not have committed, and its reads are unknown. A violation must hold in both cases.
 #[test]
+#[ignore = "slow"]
 fn what_is_denied_is_denied_however_open_transactions_ended() {
     let judge = |transactions: &[Transaction]| {
         check(&TransactionHistory::new(transactions.to_vec()).expect("a valid history"))

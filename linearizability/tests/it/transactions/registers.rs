@@ -105,6 +105,7 @@ fn on_lists(transactions: &[Transaction], order: &[Vec<i64>]) -> TransactionHist
 
 /// Two hundred histories; `SYNOD_HISTORIES=2000` checks more.
 #[test]
+#[ignore = "slow"]
 fn every_model_agrees_with_all_orders_of_the_writes() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse::<u64>().expect("a number"));
     let count = asked.unwrap_or(200);

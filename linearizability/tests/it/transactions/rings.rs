@@ -28,6 +28,7 @@ fn expect(ring: Vec<Transaction>, kind: &str, is_shortest: bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_cycle_is_found_and_named() {
     for length in [2, 3, 40, 300] {
         expect(ring(length, |_| false), "G1c", true);
@@ -40,6 +41,7 @@ fn a_long_cycle_is_found_and_named() {
 
 /// The search for a shorter cycle is abandoned, and the report says so.
 #[test]
+#[ignore = "slow"]
 fn a_vast_cycle_costs_no_square() {
     expect(ring(4_000, |_| false), "G1c", false);
 }

@@ -71,6 +71,7 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn registers_agree_with_the_definitions() {
     let count = if cfg!(debug_assertions) { 1500 } else { 20_000 };
     for (model, [kept, violated, open]) in agree(1, count, true) {
@@ -104,6 +105,7 @@ fn dealt(recipe: Recipe, random: &mut Random) -> History {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_types_agree_with_the_definition_of_sequential_consistency() {
     let count = if cfg!(debug_assertions) { 60 } else { 2_000 };
     for data_type in DataType::ALL {

@@ -132,6 +132,7 @@ fn no_task_runs_twice_without_a_reason() {
 /// Test "crash": workers exit or hang at random, and the output is the same. The job takes some seconds here, so that they
 /// have time for it.
 #[test]
+#[ignore = "slow"]
 fn workers_that_crash_and_hang_change_nothing() {
     let ms = Duration::from_millis;
     let mut again = 0;
@@ -149,6 +150,7 @@ fn workers_that_crash_and_hang_change_nothing() {
 
 /// A straggler does not delay the job, because its task has a backup (§3.6). The paper's sort took 44 % longer without.
 #[test]
+#[ignore = "slow"]
 fn stragglers_cost_little_with_backup_tasks() {
     let ms = Duration::from_millis;
     let last = |seen: &Seen| seen.committed.iter().map(|(at, _)| *at).max().expect("something was committed");

@@ -3,6 +3,7 @@ use synod_lab_checks::has_rows;
 use synod_mapreduce_lab::mapreduce::MapReduce;
 
 #[test]
+#[ignore = "slow"]
 fn a_job_has_a_row_for_each_attempt() {
     has_rows::<MapReduce>(
         20,

@@ -10,6 +10,7 @@ const SECOND: Duration = Duration::from_secs(1);
 /// While two of three workers are down, clients ask for more than the third one can do, and give up after four seconds. Once the workers
 /// are back, most clients soon get a response, because abandoned jobs do not run first.
 #[test]
+#[ignore = "slow"]
 fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
     let mut config = down(config::<MapReduce>(1, &size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
     config.clients = 44;

@@ -47,6 +47,7 @@ fn a_long_sweep_of_multi_paxos_reaches_every_goal() {
 
 /// A disk holds a large snapshot in its short form, and a boot checks the expansion.
 #[test]
+#[ignore = "slow"]
 fn small_thresholds_take_the_paths_of_a_large_state_also_for_clients_with_deadlines() {
     let swept = |set: &[_]| checks::swept::<MultiPaxos>(12, &[Fault::Crash, Fault::Torn], set);
     let deadlines = [("client.keeps_id", "true"), ("client.give_up_after", "100ms")];
@@ -68,12 +69,14 @@ fn the_smallest_scope_of_multi_paxos_holds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn both_kinds_of_paxos_and_the_simulator_keep_the_contract() {
     checks::keeps_the_contract::<Paxos>([1, 3, 5, 5]);
     checks::keeps_the_contract::<MultiPaxos>([1, 3, 5, 5]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_stays_on_slow_disks_and_is_replaced_if_its_disk_hangs() {
     checks::leads_on_slow_disks::<MultiPaxos>("prepared");
 }

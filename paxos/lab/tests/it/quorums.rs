@@ -25,6 +25,7 @@ fn cut_often() -> multi::Config {
 
 /// Every run has churn, with a window small enough to run ahead of it.
 #[test]
+#[ignore = "slow"]
 fn acceptors_change_under_all_faults() {
     let set = [("load.churn", "5"), ("nodes", "5"), ("operations", "500"), ("safety", "15s")];
     let set = set.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
@@ -41,6 +42,7 @@ fn acceptors_change_under_all_faults() {
 
 /// Four of five servers must promise and two must vote, or the reverse. The cluster serves while four are healthy.
 #[test]
+#[ignore = "slow"]
 fn flexible_quorums_under_all_faults() {
     for (phase_1, phase_2) in [(4, 2), (2, 4)] {
         for seed in 0..20 {

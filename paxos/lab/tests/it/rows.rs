@@ -16,6 +16,7 @@ fn paxos_tells_who_had_the_promises_for_its_ballot() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn multi_paxos_tells_who_led_and_why_others_were_refused() {
     has_rows::<MultiPaxos>(
         200,

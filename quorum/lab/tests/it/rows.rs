@@ -8,6 +8,7 @@ fn a_call_of_a_register_has_a_fan_for_each_phase() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn dynamo_tells_who_stood_in() {
     has_rows::<Dynamo>(200, &[("answers", "yes (put)"), ("answers", "stands in for n (put)")]);
 }

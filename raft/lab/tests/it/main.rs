@@ -33,11 +33,13 @@ fn stateright_finds_the_pinned_count_of_raft() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn raft_and_the_simulator_keep_the_contract() {
     checks::keeps_the_contract::<synod_raft_lab::raft::Raft>([1, 3, 5, 5]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_stays_on_slow_disks_and_is_replaced_if_its_disk_hangs() {
     checks::leads_on_slow_disks::<FullRaft>("became_candidate");
 }

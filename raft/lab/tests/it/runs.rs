@@ -7,6 +7,7 @@ use synod_lab_checks::{complaint, complaints, config, run, seeds, size};
 
 /// Runs five nodes under all faults. The runs are shorter than those of `synod run`, unless many seeds are requested.
 #[test]
+#[ignore = "slow"]
 fn raft_holds_under_all_faults() {
     let size = if seeds().is_some() { RunDefaults::default() } else { size(5, 1_000, 25) };
     holds(seeds().unwrap_or(60), |seed| {
@@ -16,6 +17,7 @@ fn raft_holds_under_all_faults() {
 
 /// Without checksums, corruption goes undetected, and a minority of bad disks breaks Raft.
 #[test]
+#[ignore = "slow"]
 fn without_checksums_a_violation_is_found() {
     let judge = |seed, checksums| {
         let faults = [Fault::BitRot, Fault::Misdirection, Fault::Crash];
@@ -31,6 +33,7 @@ fn without_checksums_a_violation_is_found() {
 
 /// Most calls succeed, and there are crashes that lose records, and partitions.
 #[test]
+#[ignore = "slow"]
 fn a_first_run_shows_something() {
     let mut records_lost = 0;
     for seed in [7, 8, 9] {

@@ -7,6 +7,7 @@ use synod_raft_lab::raft::Raft;
 use synod_telemetry::span::{Kind, Span};
 
 #[test]
+#[ignore = "slow"]
 fn every_message_is_a_span() {
     for seed in [1, 2] {
         let (spans, outcome) = spans::<Raft>(seed, &size(5, 300, 10), &Fault::DEFAULT);

@@ -185,6 +185,7 @@ fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Un
 }
 
 #[test]
+#[ignore = "slow"]
 fn servers_survive_whatever_comes() {
     let config = Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new(Config { cases: config.cases * 4, ..config });

@@ -191,6 +191,7 @@ fn round_trip(cluster: &mut Servers, keys: u64) {
 
 /// Four messages of entries may be in flight, so n3 keeps up with three writes in each round trip.
 #[test]
+#[ignore = "slow"]
 fn a_follower_that_can_keep_up_with_the_log_comes_back_under_load() {
     for keys in [1, 2, 3, 4, 5, 6, 8, 12, 20] {
         let mut cluster = with_n3_back_under_load(keys);

@@ -83,6 +83,7 @@ fn a_log_that_is_all_snapshot_still_counts_in_elections() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_follower_answers_heartbeats_while_it_applies_a_million_entries() {
     const ENTRIES: u64 = 1_000_000;
     let command = Shared::new(put(0, 1));

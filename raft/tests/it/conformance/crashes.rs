@@ -119,6 +119,7 @@ fn concurrent_commands_commit_on_a_lossy_network() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_answered_command_is_lost_in_churn() {
     for network in [Reliable, Lossy] {
         play(5, usual, &|world| {

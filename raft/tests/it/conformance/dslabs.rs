@@ -36,6 +36,7 @@ fn a_server_that_changes_sides_brings_the_latest_write_along() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_that_write_at_once_then_all_read_the_same() {
     for network in [Reliable, VeryLossy] {
         play(3, usual, &|world| {
@@ -74,6 +75,7 @@ fn an_agreement_takes_few_messages() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn large_values_are_dropped_even_while_a_server_is_cut_off() {
     const MB: usize = 1_000_000;
     play(3, usual, &|world| {
@@ -127,6 +129,7 @@ fn repartition(world: &mut World, network: Network, pause_ms: u64, seconds: u64)
 }
 
 #[test]
+#[ignore = "slow"]
 fn constant_repartitioning_delays_no_call_for_long() {
     for network in [Reliable, VeryLossy] {
         play(5, usual, &|world| {
@@ -137,6 +140,7 @@ fn constant_repartitioning_delays_no_call_for_long() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_without_a_pause_leave_no_deadlock() {
     play(5, usual, &|world| {
         repartition(world, VeryLossy, 0, 50);

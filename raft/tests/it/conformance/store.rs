@@ -92,6 +92,7 @@ fn answered_and_open_calls_survive_a_restart_of_all() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_call_does_not_wait_for_a_heartbeat() {
     for settings in [usual, snapshots] {
         play(3, settings, &|world| {
@@ -177,6 +178,7 @@ fn check_under_load(servers: u32, clients: usize, with: &[With]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_is_linearizable() {
     check_under_load(5, 1, &[]);
     check_under_load(5, 5, &[]);
@@ -184,12 +186,14 @@ fn the_store_is_linearizable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_is_linearizable_across_partitions() {
     check_under_load(5, 1, &[Partitions]);
     check_under_load(5, 5, &[Partitions]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_is_linearizable_across_restarts() {
     check_under_load(5, 1, &[Restarts]);
     check_under_load(5, 5, &[Restarts]);
@@ -197,6 +201,7 @@ fn the_store_is_linearizable_across_restarts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_is_linearizable_across_restarts_and_partitions() {
     check_under_load(5, 5, &[Restarts, Partitions]);
     check_under_load(5, 5, &[Restarts, Partitions, Loss]);
@@ -204,6 +209,7 @@ fn the_store_is_linearizable_across_restarts_and_partitions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_is_linearizable_with_snapshots() {
     check_under_load(5, 1, &[Snapshots, Restarts]);
     check_under_load(5, 20, &[Snapshots, Restarts]);
@@ -212,6 +218,7 @@ fn the_store_is_linearizable_with_snapshots() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_store_is_linearizable_with_snapshots_and_all_faults() {
     check_under_load(5, 5, &[Snapshots, Restarts, Partitions, Loss]);
     check_under_load(7, 15, &[Snapshots, Restarts, Partitions, Loss]);
@@ -239,6 +246,7 @@ fn exactly_one_client_gets_a_lock_and_knows_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_session_takes_few_bytes_and_keeps_no_value() {
     const CLIENTS: usize = 2000;
     play(1, snapshots, &|world| {

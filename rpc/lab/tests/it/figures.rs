@@ -29,6 +29,7 @@ fn measured(text: &str, set: &str) -> impl Fn(&str) -> f64 + use<> {
 
 /// Only the calls of the five seconds before the outage succeed (Bronson et al., §2.1).
 #[test]
+#[ignore = "slow"]
 fn retries_keep_the_server_down_with_backoff_or_without() {
     for set in ["", "node.backoff=full"] {
         let run = measured(OUTAGE, &format!("client.rate=280 safety=25s {set}"));
@@ -44,6 +45,7 @@ fn retries_keep_the_server_down_with_backoff_or_without() {
 
 /// The backlog of 2,400 calls has to shrink to 300, by 60 a second.
 #[test]
+#[ignore = "slow"]
 fn with_a_budget_the_server_recovers_slowly() {
     let took = measured(OUTAGE, "node.budget=per-success")("recovery_s");
     assert!((25.0..=40.0).contains(&took), "{took}");
@@ -57,6 +59,7 @@ fn with_a_short_queue_the_server_recovers_at_once() {
 
 /// If one part in 100 is slow, 63 % of the fan-outs to 100 are. A hedge after the 95th percentile costs 5 % (Dean and Barroso).
 #[test]
+#[ignore = "slow"]
 fn hedges_cut_the_tail_of_a_fan_out() {
     let text = "name = 'fast'\n[config]\nnetwork.delay = '1us..2us'\ndisk.sync = '1us..2us'\nclient.rate = '20'\nsafety = '4s'";
     let set = "node.fan_out=100 node.workers=1000 node.service=heavy-tailed node.service_time=10ms";

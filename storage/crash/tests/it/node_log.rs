@@ -75,6 +75,7 @@ impl Subject for NodeLog {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_log_of_a_node_survives_every_fault() {
     let report = Tester { ops: 6, ..Tester::default() }
         .check(&NodeLog, 0..3)

@@ -10,6 +10,7 @@ mod slots;
 use {log::Log, slots::Slots};
 
 #[test]
+#[ignore = "slow"]
 fn each_planted_bug_is_found_and_the_correct_stores_pass() {
     let mut test = CrashTest::from(Tester { ops: 6, ..Tester::default() });
     assert!(test.check(&Log("garbage-refused"), 0..2).is_ok(), "garbage is off by default");

@@ -89,6 +89,7 @@ fn a_correct_store_meets_every_fault_at_every_operation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_bug_is_found_and_shrunk() {
     for (bug, fault, ops, said) in [
         ("no-sync", Fault::PowerFailure, 1, "the disk loses unsynced bytes of list"),

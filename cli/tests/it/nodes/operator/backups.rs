@@ -77,11 +77,13 @@ fn check(algorithm: &'static str, (old_count, new_count): (u16, u16), settings: 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_of_raft_makes_a_larger_cluster() {
     check("raft", (2, 3), "");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_of_multi_paxos_makes_a_smaller_cluster() {
     // On a busy machine, the usual timeout lets no leader stay for the length of a read.
     let settings = "election_timeout = \"1s..2s\"\nsnapshot_every = 16\nkept_behind_snapshot = 4";
@@ -89,6 +91,7 @@ fn a_backup_of_multi_paxos_makes_a_smaller_cluster() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_of_each_kind_of_chain_makes_another_chain() {
     check("chain", (4, 3), CALM_CHAIN);
     check("craq", (3, 4), CALM_CHAIN);
@@ -96,6 +99,7 @@ fn a_backup_of_each_kind_of_chain_makes_another_chain() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     let mut old = Nodes::new("majority", "raft", 3, "");
     old.start(&[1, 2, 3], "");
@@ -133,6 +137,7 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_began_with_other_data_refuse_each_other() {
     let mut old = Nodes::new("two-backups", "raft", 1, "");
     old.start(&[1], "");
@@ -160,6 +165,7 @@ fn nodes_that_began_with_other_data_refuse_each_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     let mut nodes = Nodes::new("bad-backups", "raft", 1, "");
     nodes.configure_other("cluster.toml", "name =", "algorithm = \"raft\"\nname =");
@@ -197,6 +203,7 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
     for algorithm in ["raft", "multipaxos"] {
         let mut new = Nodes::new(&format!("from-format-1-{algorithm}"), algorithm, 1, "");

@@ -5,6 +5,7 @@ use super::{Nodes, has, until};
 use crate::{stderr, synod};
 
 #[test]
+#[ignore = "slow"]
 fn added_nodes_start_no_second_cluster_and_the_advice_grows_the_first() {
     let mut nodes = Nodes::new("grow", "raft", 1, "");
     nodes.start(&[1], "");
@@ -38,6 +39,7 @@ fn added_nodes_start_no_second_cluster_and_the_advice_grows_the_first() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_with_the_config_of_another_cluster_is_refused() {
     let mut nodes = Nodes::new("ours", "raft", 1, "");
     nodes.start(&[1], "");
@@ -56,6 +58,7 @@ fn a_client_with_the_config_of_another_cluster_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
     let mut nodes = Nodes::new("with-all", "raft", 3, "");
     nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\ncerts = \"certs\"\nname =");
@@ -81,6 +84,7 @@ fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_down() {
     let mut nodes = Nodes::new("grow-apart", "raft", 1, "");
     nodes.start(&[1], "");
@@ -103,6 +107,7 @@ fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_do
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_folder() {
     let mut nodes = Nodes::new("grown-with-all", "raft", 2, "members = [1]\nspares = [2]");
     nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
@@ -117,6 +122,7 @@ fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_fol
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_waits_forgets_the_answer_of_a_peer_that_has_gone() {
     let mut nodes = Nodes::new("one-round", "raft", 3, "");
     nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");

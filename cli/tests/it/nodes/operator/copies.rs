@@ -12,6 +12,7 @@ use super::{Nodes, eventually, has, until};
 use crate::copy;
 
 #[test]
+#[ignore = "slow"]
 fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
     let mut nodes = Nodes::new("sessions", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
@@ -36,6 +37,7 @@ fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restored_copy_is_refused_also_by_peers_that_have_restarted() {
     let mut nodes = Nodes::new("restored", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
@@ -63,6 +65,7 @@ fn a_restored_copy_is_refused_also_by_peers_that_have_restarted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_of_a_running_node_is_refused() {
     let mut nodes = Nodes::new("hot-copy", "raft", 2, "");
     nodes.start(&[1, 2], "");
@@ -89,6 +92,7 @@ fn a_copy_of_a_running_node_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
     let mut nodes = Nodes::new("probe", "raft", 3, "");
     nodes.start(&[1, 2], "");
@@ -109,6 +113,7 @@ fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refusal_outlives_the_peer_until_the_operator_lifts_it() {
     let mut nodes = Nodes::new("refusal", "raft", 2, "");
     nodes.start(&[1, 2], "");

@@ -3,6 +3,7 @@ use super::{Nodes, has, until};
 use crate::{report, stdout, synod, write_file};
 
 #[test]
+#[ignore = "slow"]
 fn each_algorithm_says_of_every_setting_whether_it_may_change() {
     for entry in synod_lab::ALGORITHMS {
         let config = (entry.real.node)((entry.usual)().nodes);
@@ -18,6 +19,7 @@ fn each_algorithm_says_of_every_setting_whether_it_may_change() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fixed_setting_must_be_that_of_the_data_folder_and_of_the_peers() {
     let mut nodes = Nodes::new("fixed", "abd", 3, "");
     nodes.start(&[1], "");
@@ -41,6 +43,7 @@ impl Nodes {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pbft_and_spanner_are_not_ready_without_a_quorum() {
     let mut pbft = Nodes::new("pbft-quorum", "pbft", 5, "");
     pbft.configure_other("cluster.toml", "name =", "algorithm = \"pbft\"\nname =");
@@ -62,6 +65,7 @@ fn pbft_and_spanner_are_not_ready_without_a_quorum() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_status_shows_shards_members_and_the_ring() {
     for (algorithm, count, settings, words) in [
         ("sharded", 3, "group_sizes = [1, 2]\nshards = 3", "group 1; members n2 n3; shards 0 1 2"),
@@ -75,6 +79,7 @@ fn the_status_shows_shards_members_and_the_ring() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
     let mut nodes = Nodes::new("wrong-clock", "spanner", 3, "");
     nodes.configure_other("cluster.toml", "name =", "algorithm = \"spanner\"\nname =");
@@ -92,6 +97,7 @@ fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_master_of_a_chain_keeps_to_the_store_limit() {
     let mut nodes = Nodes::new("chain-limit", "chain", 3, super::CALM_CHAIN);
     nodes.configure_other("cluster.toml", "name =", "store_limit = \"2KiB\"\nname =");

@@ -6,6 +6,7 @@ use synod_runtime::Operation;
 use super::{CALM_CHAIN, Nodes, has, is_whole, until};
 
 #[test]
+#[ignore = "slow"]
 fn the_option_for_a_replaced_disk_harms_no_other_node() {
     let mut nodes = Nodes::new("replaced", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
@@ -38,6 +39,7 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
     let mut nodes = Nodes::new("chain", "chain", 4, CALM_CHAIN);
     nodes.start(&[1, 2, 3, 4], "");
@@ -65,6 +67,7 @@ fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
     for (algorithm, count, settings, why) in [
         ("raft", 1, "", "too few other nodes"),
@@ -82,6 +85,7 @@ fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn multi_paxos_is_not_advised_an_option_that_it_refuses() {
     let mut nodes = Nodes::new("advice", "multipaxos", 3, "");
     nodes.start(&[1, 2, 3], "");
@@ -97,6 +101,7 @@ fn multi_paxos_is_not_advised_an_option_that_it_refuses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_whose_files_are_removed_ends_and_acknowledges_nothing() {
     let mut nodes = Nodes::new("removed", "raft", 1, "");
     nodes.start(&[1], "");

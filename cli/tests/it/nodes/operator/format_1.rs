@@ -6,6 +6,7 @@ use super::{CALM_CHAIN, Nodes, is_whole, until};
 
 /// Each node has a snapshot and records after it. n3 was down for a while, and the members were changed twice.
 #[test]
+#[ignore = "slow"]
 fn a_raft_cluster_of_format_1_has_all_its_keys() {
     let mut nodes = Nodes::of_format_1("raft", 3, "snapshot_after_bytes = 600");
     nodes.start(&[1, 2, 3], "");
@@ -19,6 +20,7 @@ fn a_raft_cluster_of_format_1_has_all_its_keys() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
     let mut nodes = Nodes::of_format_1("multipaxos", 3, "snapshot_every = 16\nkept_behind_snapshot = 4");
     nodes.start(&[1, 2, 3], "");
@@ -31,6 +33,7 @@ fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
 
 /// The chain ran without `rejoins`, so its master knows no names of disks.
 #[test]
+#[ignore = "slow"]
 fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgraded() {
     let mut nodes = Nodes::of_format_1("chain", 4, CALM_CHAIN);
     nodes.start(&[1, 2, 3, 4], "");

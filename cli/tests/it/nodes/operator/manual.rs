@@ -20,6 +20,7 @@ impl Nodes {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_of_the_manual_work_with_tls() {
     let mut nodes = Nodes::new("manual", "raft", 1, "");
     nodes.configure_tls(1, "", "certs");
@@ -65,6 +66,7 @@ fn the_steps_of_the_manual_work_with_tls() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
     let mut nodes = Nodes::new("live-majority", "raft", 3, CALM);
     nodes.start(&[1, 2], "");
@@ -84,6 +86,7 @@ fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_local_cluster_keeps_its_store_limit_when_an_option_rewrites_the_config() {
     let nodes = Nodes::new("keeps-limit", "raft", 1, "");
     nodes.configure_other("cluster.toml", "name =", "store_limit = \"1MiB\"\nname =");

@@ -14,6 +14,7 @@ fn check(algorithm: &str, fault: &str, story: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn torture_starts_nodes_with_wrong_folders() {
     check("raft", "lost-folder", "was started with an empty data folder");
     check("raft", "old-copy", "was started with an old copy");
@@ -21,18 +22,21 @@ fn torture_starts_nodes_with_wrong_folders() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn torture_takes_a_disk_for_good_where_the_algorithm_survives_that() {
     check("raft", "lost-disk", "was started with --replaced-disk 1");
     check("multipaxos", "lost-disk", "refused --replaced-disk, and got the disk back");
 }
 
 #[test]
+#[ignore = "slow"]
 fn torture_uses_wrong_configs() {
     check("raft", "added-nodes", "4 nodes that do not reach the old ones");
     check("raft", "other-cluster", "with the config of another cluster");
 }
 
 #[test]
+#[ignore = "slow"]
 fn torture_breaks_the_disk_the_log_and_the_limits_of_a_machine() {
     check("raft", "hung-disk", "noticed that its disk hung");
     check("raft", "full-disk", "with a full disk");
@@ -41,6 +45,7 @@ fn torture_breaks_the_disk_the_log_and_the_limits_of_a_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn torture_keeps_to_its_ports() {
     let (here, first) = (folder("nodes-ports"), synod_runtime::free_ports(10).expect("there are ports"));
     let run = |last| {

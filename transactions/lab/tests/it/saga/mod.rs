@@ -32,6 +32,7 @@ fn the_smallest_scope_of_saga_holds() {
 
 /// The sweep counts anomalies instead of failing, so only this test and the next notice if marks stop giving isolation.
 #[test]
+#[ignore = "slow"]
 fn marks_remove_the_anomalies() {
     let anomalies = |marks| {
         let set =

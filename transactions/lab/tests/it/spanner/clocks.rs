@@ -57,6 +57,7 @@ fn the_simulator_keeps_clocks_within_their_bound_across_reboots_and_uses_all_of_
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_check_of_histories_finds_a_stale_read_without_the_wait_or_outside_the_bound() {
     let usual = Config::new(3);
     for (node, fault) in [
@@ -70,6 +71,7 @@ fn the_check_of_histories_finds_a_stale_read_without_the_wait_or_outside_the_bou
 
 /// The invariant No Stale Reads holds. Strict serializability need not: a read may see a write without an earlier one to another key.
 #[test]
+#[ignore = "slow"]
 fn hybrid_clocks_are_serializable_and_never_stale() {
     for (servers, replicas) in [(3, 1), (6, 3)] {
         let node = Config { clock: Clock::Hybrid, replicas, ..Config::new(servers) };

@@ -68,6 +68,7 @@ fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
 
 /// Each write holds its keys for 1.2 s, so many clients give up. The run must answer ten more calls at its end.
 #[test]
+#[ignore = "slow"]
 fn abandoned_calls_leave_the_locks_to_clients_that_wait() {
     let clients =
         ["nodes=5", "operations=50", "safety=60s", "client.think=0ms..1ms", "load.keys=4", "load.reads=0"];
