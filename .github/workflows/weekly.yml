@@ -16,8 +16,16 @@ jobs:
   all:
     # The image has what .ci/run needs, and libssl-dev for the feature `tls`.
     runs-on: ubuntu-24.04
-    # GitHub allows no more.
+    # GitHub allows no more, so each of the longest steps has a job of its own.
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        steps:
+          - --skip all-labs,all-tlc,all-mutants
+          - --only all-labs
+          - --only all-tlc
+          - --only all-mutants
     steps:
       - uses: actions/checkout@v7
         with:
@@ -26,4 +34,5 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install --no-self-update
       - run: cargo install --locked cargo-semver-checks@0.51.0
-      - run: .ci/run --all
+        if: startsWith(matrix.steps, '--skip')
+      - run: .ci/run --all ${{ matrix.steps }}

@@ -5,6 +5,9 @@ use synod_lab::{ALGORITHM_NAMES, ALGORITHMS};
 
 use crate::files::{File, files};
 
+/// These algorithms also run under stateright's own checker.
+const UNDER_STATERIGHT: [&str; 7] = ["raft", "paxos", "2pc", "chain", "crdt", "broadcast", "mapreduce"];
+
 #[test]
 fn the_list_spells_each_name_as_its_algorithm_does() {
     let names: Vec<_> = ALGORITHMS.iter().map(|entry| entry.name()).collect();
@@ -29,6 +32,7 @@ fn a_missing_test_or_file_of_mutants_is_named() {
     assert!(without("paxos", "sweep_holds::<Paxos>").contains("call `sweep_holds::<Paxos>`"));
     assert_eq!(without("multipaxos", "sweep_holds::<Paxos>"), "");
     assert!(without("2pc", "scopes_are_as_pinned").contains("`scopes_are_as_pinned::<Commit<TwoPhase>>`"));
+    assert!(without("crdt", "stateright_finds").contains("`stateright_finds_the_pinned_count::<Crdt>`"));
     assert!(without("paxos", "[[mutant]]").contains("paxos/mutants/paxos.toml"));
     assert!(without("3pc", "\"3pc\"\n").contains("atomic-commit/mutants/3pc.toml"));
 }
@@ -48,7 +52,8 @@ fn lacks(files: &[File], name: &str, is_explored: bool) -> Vec<String> {
             files.iter().filter(|file| file.path.starts_with(&tests)).flat_map(|file| file.text.lines());
         lines.any(|line| line.contains(&call) && !line.trim_start().starts_with("//"))
     };
-    for check in ["sweep_holds", "sweep_reaches_every_goal"] {
+    let stateright = UNDER_STATERIGHT.contains(&name).then_some("stateright_finds_the_pinned_count");
+    for check in ["sweep_holds", "sweep_reaches_every_goal"].into_iter().chain(stateright) {
         if !calls(check) {
             lacks.push(format!("{name}: a test in {tests} must call `{check}::<{algorithm}>`"));
         }

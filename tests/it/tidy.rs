@@ -243,6 +243,7 @@ fn only_slow_tests_are_ignored_and_none_sleeps() {
     let test = |body: &str| format!("//! Tests.\n{body}\n");
     fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore]")));
     fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[", "ignore = \"flaky\"]")));
+    fails(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(concat!("#[cfg_attr(unix, ", "ignore)]")));
     passes(tests_run_and_do_not_sleep, "raft/src/log.rs", &test(SLOW));
     fails(tests_run_and_do_not_sleep, "raft/tests/it/log.rs", &test("    thread::sleep(TICK);"));
     fails(tests_run_and_do_not_sleep, "tests/it/log.rs", &test("    tokio::time::sleep(TICK).await;"));
@@ -259,7 +260,8 @@ fn tests_run_and_do_not_sleep(file: &File) -> Option<String> {
     } else {
         &[]
     };
-    names_any_of(&file.text.replace(SLOW, ""), &[&[concat!("#[", "ignore")], sleeps].concat())
+    let ignores = [concat!("#[", "ignore"), concat!(", ignore", ")]"), concat!(", ignore", " = \"")];
+    names_any_of(&file.text.replace(SLOW, ""), &[&ignores, sleeps].concat())
 }
 
 #[test]

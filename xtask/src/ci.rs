@@ -12,7 +12,7 @@ use synod_xtask::algorithms::quick_program_with;
 
 use crate::{
     command::{Missing, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target},
-    determinism, facade, labs, licences, one_build,
+    determinism, facade, labs, licences, one_build, projects,
 };
 
 #[derive(Debug)]
@@ -71,11 +71,7 @@ pub(crate) const STEPS: &[Step] = &[
         asks: "do the libraries for Python and Go pass their tests, and their nodes Synod's? (needs both)",
         run: any_language,
     },
-    Step {
-        name: "tlc",
-        asks: "does TLC find the counts of a small model of each spec? (needs Java)",
-        run: small_tlc,
-    },
+    Step { name: "tlc", asks: "does TLC find the counts of the small models? (needs Java)", run: small_tlc },
     Step {
         name: "deny",
         asks: "are licences, sources and advisories in order? (needs cargo-deny)",
@@ -96,6 +92,16 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
         run: determinism::with_release,
     },
     Step { name: "check", asks: "do the medium scopes of the model checker hold?", run: check },
+    Step {
+        name: "projects",
+        asks: "does a moved project compile with all its features?",
+        run: projects::run,
+    },
+    Step {
+        name: "jaeger",
+        asks: "does a real Jaeger show the exported runs? (needs Docker or Go)",
+        run: jaeger,
+    },
     Step {
         name: "all-tlc",
         asks: "does TLC find what is expected of every model and edit? (needs Java)",
@@ -190,7 +196,20 @@ fn slow() -> Result<()> {
 fn alone() -> Result<()> {
     must_hold(&mut cargo("check --locked --package synod-protocol --package synod-raft"))?;
     must_hold(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
-    must_hold(&mut cargo(&format!("clippy --locked {} -- -D warnings", quick_program_with("raft"))))
+    let quick = quick_program_with("raft");
+    must_hold(&mut cargo(&format!("clippy --locked {quick} -- -D warnings")))?;
+    // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the same build.
+    for (subcommand, arguments, code) in [("spec", "2pc", 10), ("cluster", "raft --for 1s", 2)] {
+        let mut synod =
+            cargo(&format!("run --quiet --locked --profile quick {quick} -- {subcommand} {arguments}"));
+        let output = synod.output().context("cannot start cargo")?;
+        let error = String::from_utf8_lossy(&output.stderr);
+        ensure!(
+            output.status.code() == Some(code) && error.contains(&format!("cargo run -- {subcommand}")),
+            "a program without `{subcommand}` should exit with {code}, and name one that has it: {error}"
+        );
+    }
+    Ok(())
 }
 
 fn doc() -> Result<()> {
@@ -248,6 +267,10 @@ fn any_language() -> Result<()> {
         ensure!(has_tool.is_ok(), Missing("python3 or go; install them, or use --skip any-language"));
     }
     must_hold(Command::new(root().join("scripts/any-language")).arg("--synod").arg(built_for_tests("synod")?))
+}
+
+fn jaeger() -> Result<()> {
+    must_hold(Command::new(root().join("scripts/jaeger-e2e")).arg("--synod").arg(built_for_tests("synod")?))
 }
 
 fn small_tlc() -> Result<()> {

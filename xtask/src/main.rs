@@ -12,6 +12,7 @@ mod fix;
 mod labs;
 mod licences;
 mod one_build;
+mod projects;
 
 use arguments::Chore;
 

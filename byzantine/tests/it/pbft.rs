@@ -368,7 +368,7 @@ fn any_message() -> impl Strategy<Value = Message<Digits>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, rng_seed: RngSeed::Fixed(54), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 64, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
     fn no_message_makes_a_node_panic(inputs in prop::collection::vec((0..7_u32, 1..=5_u32, any_message()), 1..40)) {

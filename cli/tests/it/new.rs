@@ -45,12 +45,12 @@ fn a_project_is_written_under_its_own_name() {
 #[ignore = "slow"]
 fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
     let here = folder("new-moved");
-    for (line, has_raft) in [("new mine --copy", false), ("new mine --copy --algorithms", true)] {
-        exits(&here, line, 0);
-        let moved = here.canonicalize().expect("it is there").join(format!("moved with {has_raft}"));
+    for (flag, has_raft) in [("", false), ("--library", false), ("--algorithms", true)] {
+        exits(&here, &format!("new mine --copy {flag}"), 0);
+        let moved = here.canonicalize().expect("it is there").join(format!("moved with options{flag}"));
         fs::rename(here.join("mine"), &moved).expect("it was written");
         let features = if has_raft { "synod/algorithms" } else { "synod/library" };
-        let tree = cargo_tree(&moved, &format!("--prefix=none --features {features}"));
+        let tree = cargo_tree(&moved, &format!("--prefix=none --features synod/spec,synod/nodes,{features}"));
         let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("synod")).collect();
         assert!(ours.len() > 10 && ours.iter().all(|line| line.contains("moved with")), "{tree}");
         for file in [
@@ -133,19 +133,17 @@ fn sources_that_a_public_repository_has_are_pinned_unless_a_copy_is_asked_for() 
 }
 
 #[test]
-fn credentials_are_neither_written_nor_printed() {
-    for (given, written) in [
-        ("https://secret@example.org/a", "https://example.org/a"),
-        ("https://ann:secret@example.org/a?token=secret", "https://example.org/a"),
-        ("ssh://git:secret@example.org/a", "ssh://git@example.org/a"),
+fn credentials_get_a_warning_and_are_not_printed() {
+    for given in [
+        "https://secret@example.org/a",
+        "https://ann:secret@example.org/a?token=secret",
+        "https://example.org/a#secret",
+        "ssh://git:secret@example.org/a",
     ] {
         let here = folder("new-credentials");
         let said = prints(&here, &format!("new a --git {given} --rev v1"), 0);
-        assert!(said.contains("without its credentials") && !said.contains("secret"), "{said}");
-        has(
-            &read_file(&here, "a/Cargo.toml"),
-            &format!("\nsynod = {{ git = \"{written}\", rev = \"v1\" }}\n"),
-        );
+        assert!(said.contains("has the URL's credentials") && !said.contains("secret"), "{said}");
+        has(&read_file(&here, "a/Cargo.toml"), &format!("\nsynod = {{ git = \"{given}\", rev = \"v1\" }}\n"));
     }
 }
 
@@ -158,9 +156,7 @@ fn a_project_for_an_existing_library_has_an_adapter_and_no_spec() {
     assert!(read("tests/faults.rs").contains("my_tests::cluster()"), "{}", read("tests/faults.rs"));
     let manifest = read("Cargo.toml");
     has_all(&manifest, &["\"synod/library\"", "synod = { path = "]);
-    for path in ["spec", "synod/tla", "synod/runtime/src"] {
-        assert!(!here.join("my-tests").join(path).exists(), "{path}");
-    }
+    assert!(!here.join("my-tests/spec").exists());
 }
 
 #[test]

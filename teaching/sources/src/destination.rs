@@ -25,7 +25,7 @@ pub fn git_url(text: &str) -> Result<String, String> {
     })
 }
 
-/// Returns a URL without the parts that may hold a secret: the user, the password and the query. SSH keeps the user, which it needs.
+/// Returns a URL without the parts that may hold a secret: the user, the password, and what follows the path. SSH keeps the user, which it needs.
 pub fn without_credentials(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -36,7 +36,7 @@ pub fn without_credentials(url: &str) -> String {
         Some((_, host)) => format!("{host}{path}"),
         None => rest.to_owned(),
     };
-    format!("{scheme}://{}", plain.split('?').next().unwrap_or_default())
+    format!("{scheme}://{}", plain.split(['?', '#']).next().unwrap_or_default())
 }
 
 /// A project is a workspace of its own, and Cargo refuses an outer workspace whose `members` match it. Returns advice if one is around it.

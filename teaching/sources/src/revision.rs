@@ -7,6 +7,9 @@ use std::{
 
 use crate::{tree::built_from, without_credentials, workspace::table};
 
+/// These top-level domains are reserved, or are in common use within private networks.
+const LOCAL_DOMAINS: &str = "alt arpa corp example home internal intranet invalid lan local localdomain localhost onion private svc test";
+
 /// A commit of Synod that other machines can fetch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -71,8 +74,7 @@ impl Revision {
         let host = url.strip_prefix("https://")?.split(['/', ':']).next()?.to_ascii_lowercase();
         let (_, top) = host.rsplit_once('.')?;
         let is_public = top.starts_with(|c: char| c.is_ascii_alphabetic())
-            && !["arpa", "corp", "home", "internal", "lan", "local", "localdomain", "localhost"]
-                .contains(&top)
+            && !LOCAL_DOMAINS.split(' ').any(|local| local == top)
             && without_credentials(url) == url;
         is_public.then(|| Revision { url: url.to_owned(), commit: commit.to_owned() })
     }
@@ -117,6 +119,8 @@ mod tests {
             "https://example.org/synod?token=secret",
             "https://localhost:3000/synod.git",
             "https://git.Internal/synod",
+            "https://git.test/synod",
+            "https://example.org/synod#secret",
             "https://192.0.2.1/synod",
             "https://[::1]/synod",
         ] {

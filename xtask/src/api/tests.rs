@@ -1,4 +1,4 @@
-//! Runs the checks on a workspace that compiles in an instant. CI has no cargo-semver-checks, so a closure compares the JSON.
+//! Runs the checks on a workspace that compiles in an instant. A closure compares the JSON, so no cargo-semver-checks is needed.
 use std::{
     fs,
     path::{Path, PathBuf},

@@ -29,11 +29,19 @@ fn main() {
     }
     let filter =
         arguments.iter().find(|argument| !argument.starts_with('-') && argument.parse::<u32>().is_err());
-    for (name, test) in
-        cases::ALL.iter().filter(|(name, _)| filter.is_none_or(|filter| name.contains(filter)))
-    {
-        if arguments.iter().any(|argument| argument == "--list") {
+    let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
+    for (index, (name, test)) in cases::ALL.iter().enumerate() {
+        // The first test is the quick tier's smoke test. This harness treats the others as Rust's treats ignored tests.
+        let is_slow = index > 0;
+        if filter.is_some_and(|filter| !name.contains(filter)) || (has("--ignored") && !is_slow) {
+            continue;
+        }
+        if has("--list") {
             println!("{name}: test");
+            continue;
+        }
+        if is_slow && !has("--ignored") && !has("--include-ignored") {
+            println!("test {name} ... ignored, slow");
             continue;
         }
         print!("test {name} ... ");

@@ -28,9 +28,9 @@ impl Dependency {
             let url = without_credentials(given);
             // Another repository may not have this program's commit.
             let commit = args.rev.clone().or_else(|| Some(revisions.find(|it| it.is_at(&url))?.commit));
-            let mut dependency = Dependency::git(&url, commit.as_deref());
+            let mut dependency = Dependency::git(given, commit.as_deref());
             if url != *given {
-                dependency.note += "\nnote: Cargo.toml has the URL without its credentials; Cargo asks Git's credential helper";
+                dependency.note += "\nwarning: Cargo.toml has the URL's credentials; before you commit it, move them to Git's credential helper";
             }
             return Ok(dependency);
         }
@@ -61,7 +61,7 @@ impl Dependency {
         Dependency {
             line: format!("synod = {{ git = {}{rev} }}", Value::from(url)),
             copy: None,
-            note: format!("Synod comes from {url} at {commit}"),
+            note: format!("Synod comes from {} at {commit}", without_credentials(url)),
         }
     }
 
@@ -69,11 +69,9 @@ impl Dependency {
         let workspace = Workspace::read(&tree.root)?;
         let synod = workspace.inherited("synod")?;
         let line = synod.line(Origin::Copy(&format!("{COPY}/"))).trim_end().to_owned();
-        // The project may turn on a feature later. Few projects need the algorithms, which are half of the crates, and an adapter has
-        // neither a spec nor real nodes.
-        let unused: &[&str] = if args.library { &["algorithms", "nodes", "spec"] } else { &["algorithms"] };
+        // The project may turn on a feature later. Few projects need the algorithms, which are half of the crates.
         let mut features = workspace.features(&synod)?;
-        features.retain(|feature| args.algorithms || !unused.contains(&feature.as_str()));
+        features.retain(|feature| args.algorithms || feature != "algorithms");
         let copy = Library::of(&workspace, &[synod.with_features(features)])?;
         let note = format!(
             "{}: a copy of Synod's library; commit it with the project. With --git URL, a project needs none",
