@@ -104,7 +104,7 @@ impl ConfigFile {
         let whole = |why| ConfigError { place: path.display().to_string(), why };
         let mut bytes = Vec::new();
         let read = File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes));
-        read.map_err(|error| whole(format!("{error}; `synod cluster` writes such a file")))?;
+        read.map_err(|error| whole(format!("{error}; `synod cluster` writes such a file. If the cluster exists, name its folder with --config")))?;
         if bytes.len() as u64 > MAX_BYTES {
             return Err(whole("it has more than 1 MiB, so it cannot be a cluster's config".into()));
         }

@@ -130,8 +130,9 @@ fn java_for(is_large: bool) -> &'static [&'static str] {
 }
 
 fn jar() -> Result<PathBuf, TlaError> {
-    let jar: OsString =
-        env::var_os(JAR).ok_or_else(|| TlaError::NoTlc { why: format!("{JAR} is not set") })?;
+    let jar: OsString = env::var_os(JAR)
+        .filter(|jar| !jar.is_empty())
+        .ok_or_else(|| TlaError::NoTlc { why: format!("{JAR} is not set") })?;
     let jar = PathBuf::from(jar);
     if jar.is_file() {
         // TLC runs in the folder of the spec.

@@ -65,7 +65,8 @@ fn types_without_a_page(page: &str) -> Vec<String> {
             let is_camel_case = word.starts_with(char::is_uppercase) && word.contains(char::is_lowercase);
             let is_associated =
                 ["@ =", "@: ", "::@", ":: @"].iter().any(|it| text.contains(&it.replace('@', word)));
-            is_camel_case && !is_associated && !["Self", "None", "IntoIterator"].contains(word)
+            // `Strategy` is proptest's, whose documentation rustdoc cannot link to.
+            is_camel_case && !is_associated && !["Self", "None", "IntoIterator", "Strategy"].contains(word)
         };
         types.extend(words(&text).filter(is_type).map(str::to_owned));
     }

@@ -210,7 +210,7 @@ fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
         ("new mine", "mine exists already, and nothing in it was changed"),
         ("new 2pc", "\"2pc\" is not a valid crate name; try: synod new my-2pc"),
         ("new sub/Register", "try: synod new sub/register"),
-        ("new synod", "try: synod new my-synod"),
+        ("new synod", "is a reserved name; try: synod new my-synod"),
         ("new x --git git@example.org:a/b.git", "write ssh://git@example.org/a/b.git"),
         ("new x --git ../synod", "for a folder, use --path"),
         ("new x --rev v1", "--git <URL>"),

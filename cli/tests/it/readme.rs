@@ -4,7 +4,7 @@ use std::{fs, path::Path, time::Duration};
 use synod_tests_child::{Child, Program};
 
 use crate::{
-    folder, has, own,
+    fails, folder, has, own,
     pages::{compare, examples, mistakes, read, run},
     program,
 };
@@ -60,8 +60,11 @@ fn a_real_cluster_stores_a_value() {
     let port = synod_runtime::free_ports(103).expect("there are ports");
     let line = start.strip_prefix("synod ").expect("it starts the program");
     let _cluster = Cluster(program(&here, &format!("{line} --port {port} --for 5m")).start());
-    let log = || fs::read_to_string(here.join("synod-cluster/n1.log")).ok();
-    crate::nodes::eventually("a node listens", || log().filter(|log| log.contains("listens on")));
+    for node in 1..=3 {
+        let log = || fs::read_to_string(here.join(format!("synod-cluster/n{node}.log"))).ok();
+        crate::nodes::eventually("each node listens", || log().filter(|log| log.contains("listens on")));
+    }
+    fails(&here, &format!("{line} --for 1s"), 10, "a cluster seems to run already");
     for (command, shown) in [put, get] {
         succeeds(&here, &(format!("{command} --timeout 60s"), shown));
     }

@@ -70,6 +70,8 @@ fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
         ("replay .", ". is a folder, and no file in it is one that `replay` reads"),
         ("lin o/trace.jsonl", "the client history is next to it: `synod lin o/history.jsonl`"),
         ("run raft --scenario o", "--scenario o: it is a folder"),
+        ("check raft --engine tlc", "spec NAME --engine tlc"),
+        ("check raft --engine=stateright", "`--engine dfs`"),
         ("sweep --merge o", "o: it is a folder"),
     ] {
         explains(&here, line, said);

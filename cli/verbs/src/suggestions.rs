@@ -44,6 +44,18 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
         let meant = format!("{} run {algorithm}", program());
         return Some(format!("there is no command {verb}; did you mean `{meant}`?"));
     }
+    if verb == "check" {
+        match value_of("--engine", rest) {
+            Some("stateright") => return Some("stateright's checker is `--engine dfs`".into()),
+            Some("tlc") => {
+                let meant = format!("{} spec NAME --engine tlc", program());
+                return Some(format!(
+                    "`check` explores the Rust code, and TLC checks a TLA+ spec: `{meant}`"
+                ));
+            }
+            _ => {}
+        }
+    }
     let Some(operand) = rest.first().filter(|word| !word.starts_with('-')) else {
         let takes_algorithm = ["run", "sweep", "check", "measure"].contains(&verb.as_str());
         return (rest.is_empty() && takes_algorithm).then(|| without_algorithm(verb, rest)).flatten();

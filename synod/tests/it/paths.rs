@@ -13,7 +13,7 @@ use synod::{
     linearizability::{History, HistoryError, Model, Options, Rejection, Return, Violation},
     measure::Row,
     meter::Readings,
-    model_check::{BudgetError, Search},
+    model_check::{BudgetError, Cluster, Search},
     promise::History as _,
     protocol::{
         Borrowed, Calls, Choice, Image, Keys, Renamed, Seen,

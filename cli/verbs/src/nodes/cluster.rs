@@ -1,6 +1,7 @@
 //! `synod cluster`: real nodes on this machine, and a live table of them.
 use std::{
-    io::{IsTerminal, Write, stdout},
+    io::{ErrorKind, IsTerminal, Write, stdout},
+    net::TcpListener,
     path::PathBuf,
     sync::atomic::Ordering::Relaxed,
     thread,
@@ -105,6 +106,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
         return args.change.as_ref().map_or(Ok(Exit::Usage), links::ask);
     };
     let config = prepare(entry, args)?;
+    refuse_if_running(&config)?;
     let mut launch = folder::launch(entry, &args.dir, &args.watching)?;
     let mut links = args.cuttable.then(|| Links::start(&args.dir, &mut launch)).transpose()?;
     if let Some(id) = args.replace_disk_of.map(NodeId) {
@@ -138,6 +140,20 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     drop(local);
     println!("All nodes have stopped. Their data stays in {}.", args.dir.display());
     args.watching.record.as_deref().map_or(Ok(Exit::Holds), files::merge_folder)
+}
+
+/// A second start would show the status of the first one's nodes, while its own nodes fail and restart forever.
+fn refuse_if_running(config: &Config) -> Result<(), Failure> {
+    let addresses: Vec<&str> = config.nodes.iter().map(|node| node.listen.as_str()).collect();
+    let is_in_use =
+        |address| TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
+    if addresses.iter().all(is_in_use) {
+        return Err(Failure::environment(anyhow!(
+            "a cluster seems to run already, because its addresses are in use: {}; stop it, or start another with --dir and --port",
+            addresses.join(", ")
+        )));
+    }
+    Ok(())
 }
 
 /// Takes the config that the folder has, unless an option changes it.

@@ -10,6 +10,7 @@ use std::{
 use anstream::{eprintln, print, println};
 use anyhow::anyhow;
 use serde_json::json;
+use synod_lab_core::again::word;
 use synod_tla::{
     Engine, Model, Options, Outcome, Partial, Report, SpecDir, TlaError, Verdict, Violation, When,
 };
@@ -139,10 +140,11 @@ fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Ve
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let tla = path.with_file_name(format!("{}.tla", name.split('.').next().unwrap_or_default()));
         if tla.is_file() {
-            let cfg = if name.ends_with(".cfg") { format!(" --cfg {algorithm}") } else { String::new() };
+            let cfg =
+                if name.ends_with(".cfg") { format!(" --cfg {}", word(algorithm)) } else { String::new() };
             return Err(format!(
                 "there is no spec of {algorithm}; did you mean `synod spec {}{cfg}`?",
-                tla.display()
+                word(&tla.to_string_lossy())
             ));
         }
         let held_to_specs = algorithms::all().iter().filter(|it| it.spec.is_some());

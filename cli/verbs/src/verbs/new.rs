@@ -107,9 +107,14 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
     };
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
     if !is_crate_name(&name) {
+        let why = if TAKEN.split(' ').any(|word| word == name) {
+            "is a reserved name"
+        } else {
+            "is not a valid crate name"
+        };
         let better = whole.with_file_name(crate_name(&name));
         return Err(Failure::usage(anyhow!(
-            "{name:?} is not a valid crate name; try: synod new {}",
+            "{name:?} {why}; try: synod new {}",
             word(&better.display().to_string())
         )));
     }
@@ -133,7 +138,7 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
 
 Next:  cd {0}
        cargo test
-       cargo add YOUR-LIBRARY                                         docs/your-library.md goes on from here
+       cargo add YOUR-LIBRARY                                         Synod's docs/your-library.md goes on from here
 
 The first build takes some minutes.",
             word(&folder.display().to_string())
@@ -150,7 +155,7 @@ Next:  cd {0}
        cargo run --features program -- run {name}
        cargo run --features program,synod/nodes -- cluster {name}     as real processes
 
-The first build takes some minutes.",
+The first build takes some minutes, and so does the first with each feature. `synod spec spec/Register.tla` checks the spec alone at once.",
         word(&folder.display().to_string())
     );
     Ok(Exit::Holds)

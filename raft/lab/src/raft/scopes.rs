@@ -130,7 +130,7 @@ fn usurper<N: EitherNode>() -> Vec<Opening<N>> {
 }
 
 fn replication<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
-    let about = "two calls of a client under one leader; any server may crash";
+    let about = "two calls of a client under one leader";
     scope(name, about, budget, leader(), vec![vec![put(1), put(2)]])
 }
 
@@ -182,7 +182,7 @@ fn repeated<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
 }
 
 fn takeover<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
-    let about = "two calls of a client while another leader takes over; any server may crash";
+    let about = "two calls of a client while another leader takes over";
     scope(name, about, budget, doubted(), vec![vec![put(1), put(2)]])
 }
 
