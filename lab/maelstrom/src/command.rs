@@ -154,6 +154,7 @@ fn read_plan(path: &Path, timing: Option<Timing>, test: &mut Test) -> Result<Pla
     let text = fs::read_to_string(path).map_err(|error| error.to_string());
     let plan = text.and_then(|text| {
         test.timing = timing.unwrap_or_else(|| Plan::timing(&text));
+        test.waits_for_init = Plan::waits_for_init(&text);
         Plan::read(&text, test)
     });
     plan.map_err(|why| Error::Usage(format!("--replay {}: {why}", path.display())))

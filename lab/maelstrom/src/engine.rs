@@ -96,6 +96,8 @@ enum Event<'a> {
     Retries(Duration),
     /// A node has started up.
     Starts(usize),
+    /// A node takes the messages of its peers from now on, if it is still in this life.
+    Listens(usize, u64),
     Arrives(Box<Packet>),
     /// A timer of this node is due, unless the node has asked for another time since.
     Wake(usize, Duration),
@@ -111,7 +113,9 @@ struct Process {
     lives: u64,
     /// Whether the node has answered `init` and the workload's setup in this life.
     is_ready: bool,
-    /// The messages that arrived during a pause.
+    /// The senders whose messages wait, because the node is still handling `init`.
+    waiting: Senders,
+    /// The messages that arrived during a pause, or during `init`.
     held: Vec<Packet>,
     /// The node's clock is ahead of the test's by this much.
     ahead: Duration,
@@ -119,6 +123,14 @@ struct Process {
     wake: Option<Duration>,
     records: Vec<String>,
     last_input: Option<String>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Senders {
+    #[default]
+    None,
+    Peers,
+    PeersAndServices,
 }
 
 pub(crate) struct Engine<'a> {
@@ -261,6 +273,8 @@ impl<'a> Engine<'a> {
             Event::FinalReads => self.final_reads(),
             Event::Retries(until) => self.retry_final_reads(until),
             Event::Starts(node) => self.end_pause(node)?,
+            Event::Listens(node, life) if self.processes[node].lives == life => self.listen(node)?,
+            Event::Listens(..) => {}
             Event::Arrives(packet) => self.arrives(*packet)?,
             Event::Wake(node, wake) => self.wake(node, wake)?,
             Event::Timeout(client, id) => self.times_out(client, id)?,

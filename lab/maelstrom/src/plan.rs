@@ -91,8 +91,9 @@ impl Plan {
         let items: Vec<String> =
             self.items.iter().map(|item| serde_json::to_string(item).unwrap_or_default()).collect();
         let (workload, end, items) = (test.workload.name(), self.end, items.join(",\n"));
+        let waits = if test.waits_for_init { "\"waits_for_init\":true," } else { "" };
         format!(
-            "{{\"schema\":\"{schema}\",\"workload\":\"{workload}\",\"end\":{end},\"items\":[\n{items}\n]}}\n"
+            "{{\"schema\":\"{schema}\",\"workload\":\"{workload}\",\"end\":{end},{waits}\"items\":[\n{items}\n]}}\n"
         )
     }
 
@@ -100,6 +101,12 @@ impl Plan {
     pub fn timing(text: &str) -> Timing {
         let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
         if file["schema"] == FIXED { Timing::Fixed } else { Timing::Seeded }
+    }
+
+    /// Returns [`Test::waits_for_init`] of the run that wrote a plan file. A replay needs it too.
+    pub fn waits_for_init(text: &str) -> bool {
+        let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
+        file["waits_for_init"] == true
     }
 
     /// Reads a plan file, and checks that it fits the test.

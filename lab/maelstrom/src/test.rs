@@ -30,6 +30,9 @@ pub struct Test {
     /// Where start times, clock offsets and jitter come from. [`Test::new`] fixes them, so that its runs stay as they were. The
     /// command line draws them, which finds more bugs and raises fewer false alarms.
     pub timing: Timing,
+    /// Whether messages to a node wait until it has answered `init`. A node that handles each message in a thread of its own needs that.
+    /// The command line turns it on, and [`Test::new`] leaves it off, so that its runs stay as they were.
+    pub waits_for_init: bool,
     /// The classes of faults.
     pub nemeses: Vec<Nemesis>,
     /// The mean length of a fault, and of the time between two faults of a class.
@@ -65,6 +68,7 @@ impl Test {
             latency: Duration::ZERO,
             latency_distribution: Latency::Constant,
             timing: Timing::Fixed,
+            waits_for_init: false,
             nemeses: Vec::new(),
             nemesis_interval: Duration::from_secs(10),
             topology: Topology::Grid,

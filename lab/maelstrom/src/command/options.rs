@@ -287,6 +287,7 @@ impl TestArgs {
             })?;
         let mut test = self.program.test_with(names.trim_start_matches('\u{feff}'), self.models.clone())?;
         test.timing = self.timing.unwrap_or(Timing::Seeded);
+        test.waits_for_init = true;
         let (count, each) =
             self.concurrency.strip_suffix('n').map_or((&*self.concurrency, 1), |it| (it, test.nodes.len()));
         let clients = count.parse::<usize>().ok().and_then(|count| count.checked_mul(each));

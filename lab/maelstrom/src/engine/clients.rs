@@ -6,7 +6,7 @@ use synod_lab_programs::Stopped;
 use synod_protocol::{Answer, Caller, ClientId, Loss, Place, StepKind};
 
 use super::{
-    Broken, Engine, Event, node_id,
+    Broken, Engine, Event, Senders, node_id,
     routing::{End, Packet},
 };
 use crate::{
@@ -213,6 +213,9 @@ impl Engine<'_> {
                     }
                 }
             },
+        }
+        if self.processes.get(index).is_some_and(|process| process.waiting != Senders::None) {
+            self.listen(index)?;
         }
         if !self.has_begun && self.processes.iter().all(|process| process.is_ready) {
             self.begin_plan();

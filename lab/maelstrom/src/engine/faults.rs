@@ -4,13 +4,16 @@ use std::{mem, time::Duration};
 use synod_lab_programs::Launch;
 use synod_protocol::{Place, StepKind};
 
-use super::{Broken, Engine, Event, node_id, routing::Packet};
+use super::{Broken, Engine, Event, Senders, node_id, routing::Packet};
 use crate::{Fault, Random, random::purpose};
 
 impl<'a> Engine<'a> {
     pub(super) fn boot(&mut self, node: usize) -> Result<(), Broken> {
         let process = &mut self.processes[node];
         process.lives += 1;
+        if self.test.waits_for_init {
+            process.waiting = Senders::PeersAndServices;
+        }
         let launch = Launch {
             command: self.test.command.clone(),
             environment: vec![("SYNOD_MAELSTROM".into(), "1".into())],
@@ -99,6 +102,12 @@ impl<'a> Engine<'a> {
         self.host.pause(node, false);
         self.extend_setup(node);
         self.schedule_wake(node);
+        self.take_held(node).into_iter().try_for_each(|packet| self.hand_over(node, packet))
+    }
+
+    /// Delivers the messages that have waited for a node's `init`.
+    pub(super) fn listen(&mut self, node: usize) -> Result<(), Broken> {
+        self.processes[node].waiting = Senders::None;
         self.take_held(node).into_iter().try_for_each(|packet| self.hand_over(node, packet))
     }
 

@@ -11,7 +11,7 @@ use synod_lab_programs::{
 };
 use synod_protocol::{Answer, Caller, Effect, Input, Loss, NodeId, PacketId, Place, StepKind};
 
-use super::{Broken, Engine, Event, clients::client_id, node_id};
+use super::{Broken, Engine, Event, Senders, clients::client_id, node_id};
 use crate::{
     Services,
     message::{Head, Message, brief},
@@ -88,7 +88,12 @@ impl Engine<'_> {
     }
 
     pub(super) fn hand_over(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
-        if self.processes[node].pauses > 0 {
+        let waits = match (packet.from, self.processes[node].waiting) {
+            (End::Client(_), _) | (_, Senders::None) => false,
+            (End::Server(from), Senders::Peers) => from < self.processes.len(),
+            (End::Server(_), Senders::PeersAndServices) => true,
+        };
+        if waits || self.processes[node].pauses > 0 {
             self.kept_bytes += packet.size();
             self.processes[node].held.push(packet);
             return Ok(());
@@ -281,6 +286,7 @@ impl Engine<'_> {
         traffic.servers += 1;
         traffic.server_bytes += packet.message.body.len() as u64;
         *traffic.links.get_mut(from).and_then(|row| row.get_mut(to)).unwrap_or(&mut traffic.services) += 1;
+        self.let_replies_in(from, to);
         let delays = self.network.delays(from, to);
         let Some((first, others)) = delays.split_first() else {
             return self.drop_packet(&packet, Loss::Lost);
@@ -290,6 +296,20 @@ impl Engine<'_> {
             self.deliver_after(*delay, twin);
         }
         self.deliver_after(*first, packet);
+    }
+
+    /// Stops holding messages of a kind that a node has asked for during `init`, because it may need the reply for its `init_ok`.
+    fn let_replies_in(&mut self, node: usize, asked: usize) {
+        let is_peer = asked < self.processes.len();
+        let Some(process) = self.processes.get_mut(node).filter(|it| it.waiting != Senders::None) else {
+            return;
+        };
+        if is_peer {
+            let event = Event::Listens(node, process.lives);
+            self.schedule(self.now, event);
+        } else {
+            process.waiting = Senders::Peers;
+        }
     }
 
     pub(super) fn duplicate(&mut self, packet: &Packet) -> Packet {

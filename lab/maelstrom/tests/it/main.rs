@@ -5,6 +5,7 @@ mod workloads;
 mod kafka;
 mod services;
 mod faults;
+mod init;
 mod plans;
 #[cfg(unix)]
 mod command;

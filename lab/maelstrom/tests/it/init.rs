@@ -1,0 +1,105 @@
+//! Messages wait for a node's `init_ok`.
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use synod_lab_maelstrom::{
+    Fault, Plan, Run, Test, Timing,
+    programs::{Launch, Output, Program, Stopped},
+    workloads::Name,
+};
+
+use crate::node::{MS, fault, folder, play, test};
+
+/// A node that pings its peer every 10 ms. It answers `init` after the reply of the one that it `asks`, and then 100 ms.
+#[derive(Default)]
+struct SlowStarter {
+    asks: Option<&'static str>,
+    init: Value,
+    is_ready: bool,
+    wake: Option<Duration>,
+}
+
+impl Program for SlowStarter {
+    fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
+        let (input, mut output): (Value, _) = (line.unwrap_or("null").parse().unwrap(), Output::default());
+        if self.init.is_null() {
+            self.init = input.clone();
+        }
+        let peer = if self.init["dest"] == "n0" { "n1" } else { "n0" };
+        let mut send = |dest: &str, body: Value| {
+            output.lines.push(
+                json!({"src": self.init["dest"], "dest": dest.replace("peer", peer), "body": body})
+                    .to_string(),
+            );
+        };
+        match (input["body"]["type"].as_str(), self.asks) {
+            (Some("init"), Some(other)) => send(other, json!({"type": "read", "key": 1, "msg_id": 1})),
+            (Some("init" | "error"), _) => self.wake = Some(now + Duration::from_millis(100)),
+            (Some("read"), _) => send("peer", json!({"type": "error", "code": 20})),
+            (Some(_), asks) if !self.is_ready && asks != Some("peer") => {
+                return Err(Stopped::Exited("early".into()));
+            }
+            (Some(_), _) => {}
+            (None, _) => {
+                if !std::mem::replace(&mut self.is_ready, true) {
+                    let reply = json!({"type": "init_ok", "in_reply_to": self.init["body"]["msg_id"]});
+                    send(self.init["src"].as_str().unwrap(), reply);
+                }
+                send("peer", json!({"type": "ping"}));
+                self.wake = Some(now + Duration::from_millis(10));
+            }
+        }
+        Ok(Output { wake: self.wake, ..output })
+    }
+}
+
+fn restart(test: &Test, asks: Option<&'static str>) -> Run {
+    let plan = Plan { items: vec![fault(50, 100, Fault::Kill(vec![0]))], end: 500 * MS };
+    let start = |_: &Launch| Ok(Box::new(SlowStarter { asks, ..SlowStarter::default() }) as Box<dyn Program>);
+    test.run(&plan, Some(&start), None, &|_| {})
+}
+
+#[test]
+fn a_starting_node_gets_only_what_it_asks_for() {
+    let mut test = test(Name::Echo, 2);
+    for timing in [Timing::Fixed, Timing::Seeded] {
+        (test.timing, test.waits_for_init) = (timing, true);
+        for asks in [None, Some("lin-kv"), Some("peer")] {
+            let run = restart(&test, asks);
+            assert!(run.broken.is_none() && run.traffic.links[0][1] > 20, "{asks:?}: {:?}", run.broken);
+        }
+        test.waits_for_init = false;
+        assert!(restart(&test, None).broken.is_some_and(|it| it.input.unwrap().contains("ping")));
+    }
+}
+
+#[test]
+fn messages_that_waited_arrive_in_their_order() {
+    let mut test = test(Name::Broadcast, 3);
+    (test.timing, test.waits_for_init) = (Timing::Seeded, true);
+    let judged = play(&test, &Plan { items: Vec::new(), end: MS }, |node| match &*node.kind() {
+        "topology" => {
+            for (peer, number) in node.peers.clone().iter().flat_map(|peer| [(peer, 1), (peer, 2)]) {
+                node.send(peer, &json!({"type": "hello", "number": number}));
+            }
+            node.reply(json!({}));
+        }
+        "hello" => assert_eq!(node.count(&node.src.clone()), node.body["number"]),
+        _ => {
+            assert!(node.peers.iter().all(|peer| node.state[peer] == 2), "{}", node.state);
+            node.reply(json!({"messages": []}));
+        }
+    });
+    assert!(judged.run.broken.is_none() && !judged.run.calls.is_empty());
+}
+
+#[test]
+fn a_plan_says_whether_messages_waited() {
+    let (mut test, folder) = (test(Name::Echo, 1), folder("waits-for-init"));
+    for waits in [true, false] {
+        test.waits_for_init = waits;
+        crate::node::investigate(&test, &Plan::draw(&test), Some(&folder), crate::workloads::echo);
+        let text = std::fs::read_to_string(folder.join("plan.json")).unwrap();
+        assert_eq!((Plan::waits_for_init(&text), text.contains("waits_for_init")), (waits, waits));
+    }
+}
