@@ -46,7 +46,7 @@ pub use synod_linearizability_core::{
     check_how_far, check_model, generate, html, model, verify, verify_model,
 };
 #[doc(hidden)]
-pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion};
+pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion, outcomes};
 pub use synod_linearizability_histories::{
     DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Recording,
     Return, UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,

@@ -20,10 +20,10 @@ const CASES: [(&str, i32, &str); 95] = [
     ("processes-by-name.edn", 1, "read → 2"),
     ("processes-by-string.edn", 1, "read → 2"),
     // A recorder that failed must not pass for a good store.
-    ("empty.edn", 3, "? nothing was checked: no operation was recorded"),
-    ("only-nemesis.edn", 3, "? nothing was checked: no operation was recorded"),
-    ("blank.jsonl", 3, "? nothing was checked: no operation was recorded"),
-    ("only-timeouts.edn", 3, "? nothing was checked: no operation was ever answered"),
+    ("empty.edn", 3, "? not checked: no operation was recorded"),
+    ("only-nemesis.edn", 3, "? not checked: no operation was recorded"),
+    ("blank.jsonl", 3, "? not checked: no operation was recorded"),
+    ("only-timeouts.edn", 3, "? not checked: no operation was ever answered"),
     // The order of the events.
     ("merged-hides.edn", 1, "read → null"),
     ("merged-by-time.edn", 1, "read → null"),

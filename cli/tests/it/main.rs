@@ -14,6 +14,8 @@ mod typed;
 mod said;
 mod lin;
 mod lin_keys;
+mod lin_outcomes;
+mod lin_jepsen;
 mod histories;
 mod consistency;
 mod transactions;

@@ -9,7 +9,6 @@ use synod_lab_core::{
     Entry, node_knobs,
     sweep::plan::{Seeds, Shard},
 };
-use synod_linearizability::{DataType, Format};
 use synod_model_check::Budget;
 use synod_protocol::NodeId;
 use synod_simulator::{Config, Fault};
@@ -18,7 +17,6 @@ use synod_telemetry::Detail;
 use crate::{
     algorithms, conform, exit,
     film::FilmOfFound,
-    lin::consistency::RequestedModel,
     spec,
     suggestions::nearest,
     verbs::{
@@ -98,7 +96,9 @@ pub(crate) enum Verb {
 mod measure;
 pub(crate) use measure::{MeasureArgs, TableFormat};
 mod liars;
+mod lin;
 use liars::LiarArgs;
+pub(crate) use lin::LinArgs;
 mod run;
 pub(crate) use run::RunArgs;
 
@@ -292,80 +292,6 @@ pub(crate) struct CheckArgs {
 pub(crate) fn node(text: &str) -> Result<NodeId, String> {
     let number = text.strip_prefix('n').unwrap_or(text);
     number.parse().map(NodeId).map_err(|_| "write 1 or n1".into())
-}
-
-const LIN_EXAMPLES: &str = "\
-Examples:
-  synod lin synod-out/raft-seed-7/history.jsonl   a history from `synod run`
-  synod lin history.edn jepsen.log h.json.gz      Jepsen and Porcupine histories, plain or gzipped
-  synod lin --model queue --timeout 10s h.jsonl   name the data type, and set a time limit
-  synod lin --consistency causal h.jsonl          check a weaker consistency model
-  synod lin --consistency read-committed t.jsonl  transactions on lists or registers, as in Elle
-  synod lin --initial 0 history.edn               registers that start at 0 instead of nil
-  synod lin --key path h.csv                      the column `path` names the object
-  synod lin --json *.jsonl                        print the results as JSON
-  synod lin h.jsonl --html h.html                 an HTML timeline that shows where the search failed
-
-A history has one JSON object per line. Times may have any unit, and `return` is null if no response arrived:
-  {\"client\":2,\"call\":79,\"return\":2067,\"op\":{\"f\":\"cas\",\"key\":1,\"from\":3,\"to\":4},\"output\":false}
-It may also be a CSV table with the header client,op,key,value,start,end.
-For a transaction, `ok` is true if it committed, false if it aborted, and null if the outcome is unknown:
-  {\"client\":1,\"call\":0,\"return\":5,\"txn\":[[\"append\",\"x\",1],[\"r\",\"y\",[2,3]]],\"ok\":true}";
-
-#[derive(Debug, Args)]
-#[command(after_help = format!("{LIN_EXAMPLES}\n\n{}", exit::HELP))]
-pub(crate) struct LinArgs {
-    /// History files, not directories; `-` is standard input
-    #[arg(required = true, value_name = "FILE")]
-    pub files: Vec<PathBuf>,
-
-    /// The data type [default: inferred from the operations]: register, cas-register, kv, queue, stack, set,
-    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd. The last is the
-    /// whole store of etcd's robustness tests; Jepsen's etcd logs are a cas-register
-    #[arg(long, value_name = "MODEL")]
-    pub model: Option<DataType>,
-
-    /// Check only this consistency model [default: linearizable; if that fails, also report which weaker models
-    /// hold]: linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes,
-    /// writes-follow-reads. For transactions [default: serializable]: read-uncommitted, read-committed,
-    /// snapshot-isolation, serializable, strict-serializable; the first four also take the prefix strong-session- or
-    /// strong-
-    #[arg(long, value_name = "C")]
-    pub consistency: Option<RequestedModel>,
-
-    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv. `etcd` is Porcupine's copy of Jepsen's
-    /// etcd logs, where `:fail :cas` means that the comparison failed; in `jepsen` it means that nothing happened
-    #[arg(long, value_name = "FORMAT")]
-    pub format: Option<Format>,
-
-    /// The initial value of a register or key [default: nil], of a counter [default: 0], or of each bank account.
-    /// '{0 100, 1 0}' sets accounts one by one [default: inferred from the reads in Jepsen histories, otherwise 10]
-    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
-    pub initial: Option<String>,
-
-    /// The column or member that names the object of an operation, besides one called `key`. Separate several by commas
-    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
-    pub key: Vec<String>,
-
-    /// A column or member that is not part of the key; it is ignored even if it would change the verdict
-    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
-    pub not_key: Vec<String>,
-
-    /// Time limit for each file; after it the verdict is unknown
-    #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
-    pub timeout: Option<Duration>,
-
-    /// Memory limit of a search, such as 512MB or 4GiB
-    #[arg(long, value_name = "B", default_value = "8GiB", value_parser = bytes)]
-    pub memory: usize,
-
-    /// Print the results as JSON
-    #[arg(long)]
-    pub json: bool,
-
-    /// Also write the history as a self-contained HTML timeline; takes one FILE only
-    #[arg(long, value_name = "OUT")]
-    pub html: Option<PathBuf>,
 }
 
 /// Parses a whole number in this range. clap's own parser would say "invalid digit found in string" of anything else.

@@ -28,6 +28,7 @@ mod failure;
 mod files;
 mod film;
 mod lin;
+mod memory;
 mod suggestions;
 #[cfg(feature = "nodes")]
 mod nodes;

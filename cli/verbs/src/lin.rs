@@ -5,7 +5,9 @@ mod hints;
 mod input;
 mod keys;
 mod operations;
+mod outcomes;
 mod refusal;
+mod responses;
 pub(crate) mod transactions;
 
 use std::{
@@ -15,7 +17,7 @@ use std::{
 
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
-use synod_linearizability::{Format, Options, transactions::TransactionHistory};
+use synod_linearizability::{Format, Options, outcomes::Tally, transactions::TransactionHistory};
 
 use anstream::{eprintln, print, println};
 
@@ -127,7 +129,8 @@ fn judge(args: &LinArgs) -> Vec<Judged> {
 
 /// Returns the limits for one file. The timeout starts now, and covers parsing, the verdict, the explanation and the hints.
 fn bounds(args: &LinArgs) -> Options {
-    let mut options = Options::default().memory(args.memory);
+    let mut options =
+        Options::default().memory(args.memory.unwrap_or_else(|| crate::memory::default_limit(8)));
     options.timeout = args.timeout;
     options.started()
 }
@@ -201,6 +204,11 @@ fn judge_transactions(
             "these are transactions, and --html shows single operations; leave it out",
         ));
     }
+    if !args.outcome.is_empty() {
+        return Err(Refusal::Unsuitable(
+            "these are transactions, whose formats define their outcomes; leave out --outcome",
+        ));
+    }
     let initial = args.initial.as_deref().map(operations::initial);
     transactions::Judgement::of(text, model, initial, keys::declared(args), options)
 }
@@ -225,6 +233,16 @@ impl Judged {
         if let Ok(Subject::Operations(found)) = &self.judgement {
             found.shown.iter().for_each(|line| println!("{line}"));
         }
+        if let Some(tally) = self.tally().filter(|tally| !tally.is_empty()) {
+            println!("  {}", outcomes::text(tally));
+        }
+    }
+
+    fn tally(&self) -> Option<&Tally> {
+        match self.judgement.as_ref().ok()? {
+            Subject::Operations(found) => Some(&found.tally),
+            Subject::Transactions(found) => Some(&found.tally),
+        }
     }
 
     fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
@@ -241,6 +259,9 @@ impl Judged {
             Ok(Subject::Transactions(found)) => found.json(),
             Ok(Subject::Operations(found)) => found.json(),
         };
+        if let Some(tally) = self.tally() {
+            members["outcomes"] = outcomes::json(tally);
+        }
         members["file"] = path.into();
         members
     }

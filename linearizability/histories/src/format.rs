@@ -5,6 +5,7 @@ mod columns;
 mod csv;
 mod date;
 mod doubts;
+mod drain;
 pub(crate) mod edn;
 mod etcd;
 mod event_rows;
@@ -16,16 +17,21 @@ pub(crate) mod json;
 mod jsonl;
 pub(crate) mod keys;
 mod latency;
+pub mod outcomes;
 mod porcupine;
 pub(crate) mod recorder;
 mod row;
+mod status;
 mod survey;
 mod table;
 pub(crate) mod times;
 
 use std::{fmt, str::FromStr};
 
-use self::keys::{Columns, KeyColumns};
+use self::{
+    keys::{Columns, KeyColumns},
+    outcomes::{Definition, Glossary},
+};
 use crate::{DataType, History, HistoryBuilder, HistoryError, Value, symbol::Symbol};
 
 /// The file format of a history.
@@ -136,6 +142,7 @@ pub struct ReadOptions {
     pub data_type: Option<DataType>,
     /// The initial value of each object; see [`HistoryBuilder::initial`].
     pub initial: Option<Value>,
+    glossary: Glossary,
 }
 
 impl ReadOptions {
@@ -157,8 +164,16 @@ impl ReadOptions {
         self
     }
 
+    /// Adds meanings of the words with which a file says how an operation ended.
+    #[doc(hidden)]
+    pub fn define(mut self, definitions: Vec<Definition>) -> Self {
+        self.glossary.0.extend(definitions);
+        self
+    }
+
     fn builder(&self) -> HistoryBuilder {
         let mut builder = HistoryBuilder::default().of_file();
+        builder.glossary = self.glossary.clone();
         if let Some(data_type) = self.data_type {
             builder = builder.data_type(data_type);
         }

@@ -167,7 +167,7 @@ impl Function {
         matches!(self, Get | Put | Delete)
     }
 
-    /// Returns whether it is read-only forevery response.
+    /// Returns whether it is read-only for every response.
     #[inline]
     pub fn is_read(self) -> bool {
         matches!(self, Read | Get | Contains | GetVersioned)

@@ -6,7 +6,10 @@ use std::sync::Arc;
 
 use crate::{
     DataType, HistoryError, Op, Operation, Output, Return, Value,
-    format::keys::Columns,
+    format::{
+        keys::Columns,
+        outcomes::{Ending, Evidence, Tally},
+    },
     function::Function,
     hash::{FastMap, FastSet},
     symbol::{Interner, Symbol},
@@ -16,6 +19,7 @@ mod answers;
 mod bank;
 mod builder;
 mod clock;
+mod set;
 mod stretched;
 mod describe;
 mod writes;
@@ -32,6 +36,8 @@ pub struct History {
     /// The initial value of each object, if it differs from the type's default.
     initial: Option<Value>,
     start: Start,
+    /// Whether only the responses say what the objects start with.
+    is_start_inferred: bool,
     /// How many accounts a bank has.
     accounts: usize,
     /// Whether some operation reads a whole set, so that its elements cannot be checked separately.
@@ -47,6 +53,8 @@ pub struct History {
     names: Arc<Names>,
     /// How many lines of the file were no operations.
     left_out: usize,
+    /// How the operations of the file ended, if its format has words for that.
+    tally: Arc<Tally>,
     /// The failed writes.
     failed: Arc<Vec<Failed>>,
     /// Remarks on how ambiguous responses were interpreted.
@@ -168,6 +176,24 @@ impl History {
         self.left_out
     }
 
+    /// Returns how the operations of its file ended.
+    #[doc(hidden)]
+    pub fn tally(&self) -> Tally {
+        let mut tally = Tally::clone(&self.tally);
+        if tally.is_empty() {
+            for operation in &self.operations {
+                let ending = if operation.is_open() { Ending::Unknown } else { Ending::Succeeded };
+                tally.add(operation.line as usize, ending, Evidence::Response);
+            }
+        }
+        tally
+    }
+
+    #[doc(hidden)]
+    pub fn is_start_inferred(&self) -> bool {
+        self.is_start_inferred
+    }
+
     /// Returns the data type of its objects.
     #[inline]
     pub fn data_type(&self) -> DataType {
@@ -185,6 +211,7 @@ impl History {
             interner: self.interner.clone(),
             clock: self.clock.clone(),
             names: self.names.clone(),
+            tally: Arc::default(),
             failed: self.failed.clone(),
             remarks: self.remarks.clone(),
             columns: None,
@@ -377,6 +404,8 @@ impl Default for History {
             clock: None,
             names: Arc::default(),
             left_out: 0,
+            is_start_inferred: false,
+            tally: Arc::default(),
             failed: Arc::default(),
             remarks: Arc::default(),
             columns: None,

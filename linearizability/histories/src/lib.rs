@@ -29,6 +29,8 @@ pub use error::HistoryError;
 #[doc(hidden)]
 pub use format::keys::{Columns, KeyColumns, Suspicion};
 #[doc(hidden)]
+pub use format::outcomes;
+#[doc(hidden)]
 pub use format::times::Ticks;
 pub use format::{Format, ReadOptions, UnknownFormat};
 #[doc(inline)]

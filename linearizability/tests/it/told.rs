@@ -77,7 +77,7 @@ fn a_drain_takes_what_it_says() {
     assert!(crate::is_linearizable(&history));
     assert!(!crate::is_linearizable(&drained("[2 1 3]")), "a queue gives back what came first");
     assert!(!crate::is_linearizable(&drained("[1 1]")));
-    assert!(crate::is_linearizable(&drained("[]")));
+    assert!(!crate::is_linearizable(&drained("[1 2]")), "a drain leaves the queue empty");
     let crashed = "{:process 1 :type :invoke :f :drain}\n{:process 1 :type :info :f :drain}";
     assert!(refused(crashed).contains("line 1: this `drain` did not end"), "{}", refused(crashed));
 }

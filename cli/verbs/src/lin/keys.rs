@@ -14,9 +14,10 @@ pub(super) fn declared(args: &LinArgs) -> KeyColumns {
 /// Checks the history as these parts split it, within these bounds. It returns `None` if they split no object.
 pub(super) type CheckSplit<'a> = &'a dyn Fn(&[u64], &Options) -> Option<Exit>;
 
-/// The check of a split history may take this many steps, and [`STEPS_EACH`] more for each operation.
-const STEPS: u64 = 3_000_000;
-const STEPS_EACH: u64 = 100;
+/// Returns the bounds for checking another reading of a file with this many operations.
+pub(super) fn trial(options: &Options, operations: usize) -> Options {
+    options.clone().steps(3_000_000 + 100 * operations as u64).explain(false)
+}
 
 /// The verdicts that a history gets when ignored columns are read as keys.
 pub(super) struct Splits<'a> {
@@ -51,8 +52,7 @@ impl<'a> Splits<'a> {
 
     fn verdict(&self, names: &[&str]) -> Option<Exit> {
         let parts = self.columns.parts(names);
-        let steps = STEPS + STEPS_EACH * parts.len() as u64;
-        (self.check)(&parts, &self.options.clone().steps(steps).explain(false))
+        (self.check)(&parts, &trial(self.options, parts.len()))
     }
 
     /// Compares the splits with the verdict on the history as it was read. Returns notes on labels that would undo a violation.
@@ -101,8 +101,8 @@ impl<'a> Splits<'a> {
 const MAX_LABELS: usize = 3;
 
 /// Quotes the names as one shell argument.
-fn argument(names: &[&str]) -> String {
+pub(super) fn argument(names: &[&str]) -> String {
     let list = names.join(",");
-    let is_plain = list.chars().all(|letter| letter.is_alphanumeric() || "_-./,".contains(letter));
+    let is_plain = list.chars().all(|letter| letter.is_alphanumeric() || "_-./,=".contains(letter));
     if is_plain { list } else { format!("'{}'", list.replace('\'', "'\\''")) }
 }

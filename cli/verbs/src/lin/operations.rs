@@ -5,14 +5,16 @@ use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::{
     Checked, Consistency, DataType, History, Options, ReadOptions, Value as Datum, Verdict,
-    check_consistency, check_how_far, consistency as models, html,
+    check_consistency, check_how_far, consistency as models, html, outcomes::Tally,
 };
 
 use super::{
     consistency::{self, RequestedModel, Weaker},
     details, hints,
     keys::{self, Splits},
+    outcomes,
     refusal::Refusal,
+    responses,
 };
 use crate::{args::LinArgs, exit::Exit};
 
@@ -24,6 +26,7 @@ pub(crate) struct Judgement {
     /// The history, until `ask_for_more` takes it to check weaker models.
     history: Option<History>,
     finding: Judged,
+    pub(super) tally: Tally,
     /// The lines below the verdict: the counterexample and the weaker models, or what to do about an undecided history.
     pub(super) shown: Vec<String>,
     /// The lines of the operations of a violation.
@@ -67,14 +70,32 @@ impl Judgement {
                 _ => Refusal::Malformed(error),
             }
         })?;
+        let tally = history.tally();
+        refuse_unfamiliar_words(text, &history, &tally, args, options)?;
         let check_split = |parts: &[u64], options: &Options| {
             let split = history.split(parts)?;
             Some(find(text, &split, args, options).0.exit())
         };
         let splits = Splits::of(&columns, options, &check_split);
-        let (finding, reached) = find(text, &history, args, options);
+        let (mut finding, reached) = find(text, &history, args, options);
         let model = if let Judged::Model(model, _) = finding { model } else { Consistency::Linearizable };
         let on_keys = splits.compare(finding.exit(), &model.to_string())?;
+        let overdraft = match finding {
+            Judged::Linearizability(..) if finding.exit() != Exit::Violated => {
+                responses::negative_balance(&history, args.negative_balances)?
+            }
+            _ => None,
+        };
+        // Hints and weaker models come from the bank's model, which allows an overdraft.
+        let has_more = overdraft.is_none();
+        if let Some(violation) = overdraft {
+            finding = Judged::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
+        }
+        if finding.exit() == Exit::Holds
+            && let Some(why) = responses::nothing_to_check(&history)
+        {
+            finding = Judged::Nothing(why);
+        }
         if let (Some(page), Judged::Linearizability(verdict, _)) = (&args.html, &finding) {
             write_page(page, path, &history, verdict)
                 .map_err(|error| Refusal::NoPage(page.clone(), error))?;
@@ -96,10 +117,12 @@ impl Judgement {
         let lines = numbers.iter().map(|&number| history.line(number)).collect();
         let mut remarks = remarks(&history, &finding, args.model.is_some(), options);
         remarks.extend(on_keys);
+        remarks.extend(outcomes::unused(&tally, &args.outcome));
         Ok(Judgement {
             data_type: history.data_type(),
             operations: history.len(),
-            history: Some(history),
+            history: has_more.then_some(history),
+            tally,
             finding,
             shown,
             lines,
@@ -131,7 +154,7 @@ impl Judgement {
     pub(super) fn text(&self) -> String {
         let Judgement { data_type, operations, finding, .. } = self;
         let found = match finding {
-            Judged::Nothing(why) => return format!("? nothing was checked: {why}"),
+            Judged::Nothing(why) => return format!("? not checked: {why}"),
             Judged::Linearizability(Verdict::Linearizable { .. }, _) => "✓ linearizable".to_owned(),
             Judged::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 format!("✗ not linearizable: {violation}")
@@ -187,6 +210,32 @@ impl Judged {
     }
 }
 
+/// Refuses a history whose verdict may depend on the meaning of a word. The searches are short, because many unknown outcomes make a full
+/// one slow, and the user can tell sooner.
+fn refuse_unfamiliar_words(
+    text: &str,
+    history: &History,
+    tally: &Tally,
+    args: &LinArgs,
+    options: &Options,
+) -> Result<(), Refusal> {
+    let words = outcomes::unfamiliar(tally);
+    let options = keys::trial(options, history.len());
+    let verdict = |history: &History| find(text, history, args, &options).0.exit();
+    let passes = |definitions| {
+        let other =
+            History::read_with_columns(text, &reading(args).define(definitions), keys::declared(args));
+        other.is_ok_and(|(other, _)| {
+            responses::nothing_to_check(&other) == responses::nothing_to_check(history)
+                && verdict(&other) == Exit::Holds
+        })
+    };
+    if words.is_empty() || outcomes::always_passes(&words, passes) || verdict(history) == Exit::Violated {
+        return Ok(());
+    }
+    Err(outcomes::refusal(&words))
+}
+
 fn remarks(history: &History, finding: &Judged, is_type_given: bool, options: &Options) -> Vec<String> {
     let left_out = match history.lines_left_out() {
         0 => None,
@@ -208,7 +257,7 @@ fn remarks(history: &History, finding: &Judged, is_type_given: bool, options: &O
 }
 
 fn reading(args: &LinArgs) -> ReadOptions {
-    let mut reading = ReadOptions::default();
+    let mut reading = ReadOptions::default().define(args.outcome.clone());
     (reading.format, reading.data_type) = (args.format, args.model);
     reading.initial = args.initial.as_deref().map(initial);
     reading
@@ -227,6 +276,9 @@ pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
 /// Checks the history. If that is not decided, it also returns the operation that the search had come to.
 fn find(text: &str, history: &History, args: &LinArgs, options: &Options) -> (Judged, Option<usize>) {
+    if history.is_empty() && !history.tally().is_empty() {
+        return (Judged::Nothing("no operation succeeded"), None);
+    }
     if history.is_empty() {
         return (Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None);
     }

@@ -25,6 +25,9 @@ pub(crate) enum Refusal {
     /// A column that is not read changes the verdict if it is a part of the key.
     #[error("{0}")]
     MayBeKey(String),
+    /// The verdict depends on something that only the user knows.
+    #[error("{0}")]
+    Ambiguous(String),
     #[error("--html {page}: the page cannot be written: {1}; name another path", page = .0.display())]
     NoPage(PathBuf, io::Error),
 }

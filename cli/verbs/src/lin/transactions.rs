@@ -4,8 +4,11 @@ use std::fmt::Write as _;
 use serde_json::{Map, Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::{
-    KeyColumns, Options, Value as Datum,
-    transactions::{Anomaly, Level, Model, Report, Status, TransactionHistory, Verdict, check_within},
+    Format, KeyColumns, Options, Value as Datum,
+    outcomes::{Ending, Evidence, Tally},
+    transactions::{
+        Anomaly, Level, Model, Operation, Report, Status, TransactionHistory, Verdict, check_within,
+    },
 };
 
 use super::{
@@ -22,6 +25,7 @@ pub(crate) struct Judgement {
     model: Model,
     history: TransactionHistory,
     report: Report,
+    pub(super) tally: Tally,
     /// Notes for the user about members of events that were ignored.
     pub(super) remarks: Vec<String>,
 }
@@ -51,13 +55,13 @@ impl Judgement {
         let splits = Splits::of(&columns, options, &check_split);
         let report = check_within(&history, options);
         let remarks = splits.compare(exit(&history, &report, model), &model.name())?;
-        Ok(Judgement { model, history, report, remarks })
+        Ok(Judgement { model, tally: tally(text, &history), history, report, remarks })
     }
 
     /// Returns a line that ends with the models, and the anomalies in lines of their own.
     pub(crate) fn text(&self) -> String {
-        if let Some(why) = nothing(&self.history) {
-            return format!("? nothing was checked: {why}");
+        if let Some(why) = nothing(&self.history, &self.report) {
+            return format!("? not checked: {why}");
         }
         let what = if self.history.has_registers() { "register" } else { "key" };
         let (count, keys) = (
@@ -148,7 +152,7 @@ impl Judgement {
 
     /// Returns the members of the file's object, besides its name. Transactions are numbers, counted from 0.
     pub(crate) fn json(&self) -> Value {
-        if let Some(why) = nothing(&self.history) {
+        if let Some(why) = nothing(&self.history, &self.report) {
             return json!({ "transactions": self.history.len(), "verdict": "unknown", "unknown": { "why": why } });
         }
         let word = |model| match self.report.verdict(model) {
@@ -191,7 +195,7 @@ impl Judgement {
 /// search gave up.
 fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
     match report.verdict(model) {
-        _ if nothing(history).is_some() => Exit::Inconclusive,
+        _ if nothing(history, report).is_some() => Exit::Inconclusive,
         // The search gives up only on registers: what can be known of lists is always found.
         Verdict::NoAnomalyFound if history.has_registers() => Exit::Inconclusive,
         Verdict::Violated(_) => Exit::Violated,
@@ -200,13 +204,36 @@ fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
 }
 
 /// Returns the reason if there is nothing to check. A recorder that failed must not pass for a good store.
-fn nothing(history: &TransactionHistory) -> Option<&'static str> {
-    let is_unknown = |status| status == Status::Unknown;
-    match history.transactions() {
-        [] => Some(NOTHING_RECORDED),
-        all if all.iter().all(|transaction| is_unknown(transaction.status)) => Some(NOTHING_ANSWERED),
-        _ => None,
+fn nothing(history: &TransactionHistory, report: &Report) -> Option<&'static str> {
+    let all = history.transactions();
+    let committed = || all.iter().filter(|transaction| transaction.status == Status::Committed);
+    let is_read = |operation: &Operation| matches!(operation, Operation::Read { list: Some(_), .. });
+    if all.is_empty() {
+        Some(NOTHING_RECORDED)
+    } else if all.iter().all(|transaction| transaction.status == Status::Unknown) {
+        Some(NOTHING_ANSWERED)
+    } else if !report.anomalies.is_empty() || committed().flat_map(|it| &it.operations).any(is_read) {
+        None
+    } else if committed().next().is_none() {
+        Some("no response could have been wrong, because no transaction committed")
+    } else {
+        Some("no response could have been wrong, because no committed transaction read anything")
     }
+}
+
+fn tally(text: &str, history: &TransactionHistory) -> Tally {
+    let is_own_format = Format::of(text) == Format::Jsonl;
+    let mut tally = Tally::default();
+    for (number, transaction) in history.transactions().iter().enumerate() {
+        let (ending, own, of_jepsen) = match transaction.status {
+            Status::Committed => (Ending::Succeeded, "true", ":ok"),
+            Status::Aborted => (Ending::Failed, "false", ":fail"),
+            Status::Unknown => (Ending::Unknown, "null", ":info"),
+        };
+        let word = Evidence::Word(if is_own_format { own } else { of_jepsen });
+        tally.add(history.line(number), ending, transaction.returned.map_or(Evidence::Response, |_| word));
+    }
+    tally
 }
 
 /// A longer cycle is cut after this many transactions, and its explanation after this many sentences.

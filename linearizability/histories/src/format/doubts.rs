@@ -1,10 +1,13 @@
 //! Resolves the meaning of columns that only the whole table reveals.
 use super::{
+    answers::is_nothing,
     columns::Column,
     edn::brief,
     fields::{is_acknowledgement, is_blank, is_failure, is_no, is_not_found},
     http,
+    outcomes::{Glossary, Meaning},
     row::{Cells, Row, Values, cell},
+    status,
 };
 use crate::{HistoryError, function::Function, hash::FastSet};
 
@@ -36,7 +39,7 @@ pub(super) fn is_answered(word: &str) -> bool {
 
 /// A column such as `result` may have the responses, or words like `success`. It has no responses if the values that reads found stand in
 /// another column.
-pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, Cells)]) {
+pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, Cells)], glossary: &Glossary) {
     let place = |column| columns.iter().position(|known| *known == Some(column));
     let (Some(output), Some(value), Some(op), None) =
         (place(Column::Output), place(Column::Value), place(Column::Op), place(Column::Status))
@@ -44,14 +47,37 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
         return;
     };
     let cell = |cells: &Cells, place| cell(cells, place).map(str::to_lowercase).unwrap_or_default();
-    let is_status =
-        |word: &str| !["true", "false"].contains(&word) && (is_answered(word) || is_failure(word));
-    let has_words =
-        rows.iter().map(|(_, cells)| cell(cells, output)).all(|word| word.is_empty() || is_status(&word));
-    let reads_value = |(_, cells): &(usize, Cells)| {
-        Function::named(&cell(cells, op)).is_some_and(Function::is_read) && !cell(cells, value).is_empty()
+    let function = |cells: &Cells| Function::named(&cell(cells, op));
+    let values = |of_reads: bool| {
+        let rows = rows.iter().filter(move |(_, cells)| {
+            function(cells).is_some_and(|it| it.is_read() || Row::only_finds(it)) == of_reads
+        });
+        rows.map(move |(_, cells)| cell(cells, value)).filter(|value| !value.is_empty())
     };
-    if has_words && rows.iter().any(reads_value) {
+    if values(true).next().is_none() {
+        return;
+    }
+    // If reads have written values in the other column, a word that nobody wrote is a status, even an unfamiliar one.
+    let written = values(false).collect::<FastSet<_>>();
+    let are_values_read = values(true).any(|value| !is_blank(&value) && written.contains(&value))
+        && !rows
+            .iter()
+            .any(|(_, cells)| matches!(function(cells), Some(Function::Append | Function::Contains)));
+    let is_unfamiliar = |word: &str| {
+        are_values_read
+            && word.starts_with(char::is_alphabetic)
+            && !written.contains(word)
+            && !is_acknowledgement(word)
+            && (is_not_found(word) || !is_nothing(word))
+    };
+    let is_status = |word: &str| {
+        !["true", "false", "no"].contains(&word)
+            && (is_answered(word)
+                || is_failure(word)
+                || glossary.exact(word).is_some()
+                || is_unfamiliar(word))
+    };
+    if rows.iter().map(|(_, cells)| cell(cells, output)).all(|word| word.is_empty() || is_status(&word)) {
         columns[output] = Some(Column::Status);
     }
 }
@@ -95,14 +121,21 @@ pub(super) fn written_failures<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
 }
 
 /// Refuses status numbers that are not HTTP codes, because their meaning is unknown. If all are 0, or all are 1, they mean success.
-pub(super) fn refuse_other_codes(rows: &[Row<'_>], column: Column) -> Result<(), HistoryError> {
-    let is_number = |cell: &&str| http::number(cell).is_some() || cell.parse::<f64>().is_ok();
+pub(super) fn refuse_other_codes(
+    rows: &[Row<'_>],
+    column: Column,
+    glossary: &Glossary,
+) -> Result<(), HistoryError> {
+    let is_number = |cell: &&str| !status::is_word(cell) && glossary.exact(cell).is_none();
     let mut codes = rows.iter().filter_map(|row| Some((row, row.get(column).filter(is_number)?)));
     let is = |code: &str, number: u64| http::number(code) == Some(number);
-    if codes.clone().all(|(_, code)| is(code, 1)) {
+    if glossary.exact("0").is_none_or(|zero| zero != Meaning::Ok)
+        && codes.clone().all(|(_, code)| is(code, 1))
+    {
         return Ok(());
     }
-    let other = codes.find(|(row, code)| !is(code, 0) && !row.has_failed());
+    let is_success = |code: &str| is(code, 0) && glossary.exact("1") != Some(Meaning::Ok);
+    let other = codes.find(|(row, code)| !is_success(code) && status::failures(row).next().is_none());
     other.map_or(Ok(()), |(row, _)| Err(row.unjudged(column)))
 }
 

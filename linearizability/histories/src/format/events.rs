@@ -50,6 +50,15 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
+    pub(super) fn keyword(self) -> &'static str {
+        match self {
+            Kind::Invoke => ":invoke",
+            Kind::Ok => ":ok",
+            Kind::Fail => ":fail",
+            Kind::Info => ":info",
+        }
+    }
+
     pub(super) fn named(word: &str) -> Option<Kind> {
         Some(match word {
             "invoke" => Kind::Invoke,

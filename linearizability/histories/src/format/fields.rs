@@ -215,6 +215,9 @@ pub(crate) fn remedy(name: &str) -> &'static str {
         Matters::IfSet => {
             "a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`"
         }
+        Matters::IfFailure => {
+            "put it into a table's column `status`, and define each word or number, as in `synod lin --outcome 2=fail`"
+        }
         Matters::IfKeyHasSeveral => "make it a part of the key",
         _ => {
             "say in a field `error` that an operation may have failed, and leave out one that certainly had no effect"

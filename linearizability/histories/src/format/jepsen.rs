@@ -7,9 +7,12 @@ use std::ops::ControlFlow;
 use super::{
     accounts,
     columns::Column,
+    drain,
     edn::{Edn, brief},
     events::{Event, Events, Kind as Happened},
     fields::{Unread, is_acknowledgement, is_failure, is_no},
+    http::Outcome,
+    outcomes::Evidence,
     recorder::{End, Recorder},
     row::Row,
     survey::{Shape, Survey},
@@ -31,7 +34,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
-    let mut is_choice_known = false;
+    let (mut is_choice_known, mut empty) = (false, None);
     while let Some(event) = events.next_event()? {
         if event.kind == Happened::Invoke {
             reader.function(&event)?;
@@ -47,8 +50,22 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
                     is_choice_known = true;
                 }
             }
+            let mut evidence = Evidence::Word(event.kind.keyword());
+            if let End::ReadNil { key } = end {
+                let outcome;
+                (outcome, evidence) = recorder.builder.glossary.unfamiliar("nil", Function::Read);
+                end = match outcome {
+                    Outcome::Unknown => End::ReadNil { key },
+                    Outcome::NoEffect => End::DidNotTakePlace { key, op: None },
+                    _ => {
+                        let output =
+                            empty.get_or_insert_with(|| reader.survey.empty(text, recorder.builder.chosen));
+                        End::Answered { key, op: Op::Read, output: output.clone() }
+                    }
+                };
+            }
             reader.pass_unread(&called.event, Some(&event), &mut recorder.builder);
-            recorder.end(called, end)?;
+            recorder.end(called, end, evidence)?;
         } else if event.kind != Happened::Info {
             let error = |client| HistoryError::ReturnWithoutCall { line: event.line, client };
             return Err(HistoryError::of_client(brief(&event.process), error));
@@ -61,7 +78,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     for called in recorder.still_open() {
         let end = reader.end(&called.event, None)?;
         reader.pass_unread(&called.event, None, &mut recorder.builder);
-        recorder.end(called, end)?;
+        recorder.end(called, end, Evidence::Response)?;
     }
     recorder.finish()
 }
@@ -116,7 +133,7 @@ impl Reader {
 
     fn end(&self, called: &Event, ended: Option<&Event>) -> Result<End, HistoryError> {
         let function = self.function(called)?;
-        if called.name().eq_ignore_ascii_case("drain") {
+        if drain::is_drain(called.name()) {
             return self.drained(called, ended);
         }
         let (key, asked) = self.parts(called);
@@ -181,9 +198,8 @@ impl Reader {
             (Some(Err(_)), Ok(_)) => return unjudged("value", &answer),
             (chosen, asked) => chosen.unwrap_or(asked)?,
         };
-        // A read of nil from a set or a counter has read nothing.
         if function == Function::Read && answer == Edn::Nil && self.survey.is_collection() {
-            return Ok(End::DidNotTakePlace { key, op: None });
+            return Ok(End::ReadNil { key });
         }
         let output = self.output(function, ended, &answer)?;
         let (op, output) = match (self.version(ended), op, output) {
@@ -251,25 +267,14 @@ impl Reader {
 
     /// Returns the outcome of a queue's `drain`. Its response lists the values that it took.
     fn drained(&self, called: &Event, ended: Option<&Event>) -> Result<End, HistoryError> {
-        let bad = |line, reason: &str| Err(HistoryError::Log { line, reason: reason.to_owned() });
-        let Some(ended) = ended.filter(|ended| ended.kind != Happened::Info) else {
-            return bad(
-                called.line,
-                "this `drain` did not end, and may have taken any number of values; record each `dequeue`",
-            );
-        };
+        let ended = ended
+            .filter(|ended| ended.kind != Happened::Info)
+            .ok_or_else(|| drain::unfinished(called.line))?;
         if ended.kind == Happened::Fail {
             return Ok(End::DidNotTakePlace { key: None, op: Some(Op::Deq) });
         }
         let (key, taken) = self.parts(ended);
-        let taken = match &taken {
-            Edn::Nil => Some(Vec::new()),
-            taken => taken.elements().and_then(|taken| taken.iter().map(Edn::value).collect()),
-        };
-        match taken {
-            Some(taken) => Ok(End::Drained { key, taken }),
-            None => bad(ended.line, "the value of a `drain` is the list of what it took, such as [1 2]"),
-        }
+        Ok(End::Drained { key: self.parts(called).0.or(key), taken: drain::taken(ended.line, &taken)? })
     }
 
     /// Returns the key and the value proper.

@@ -13,8 +13,10 @@ mod members;
 
 use self::members::Habits;
 use super::{
+    drain,
     edn::{Edn, Reader, brief},
     fields::Unread,
+    http::Outcome,
     json::{Objects, first_object},
     recorder::Clients,
 };
@@ -43,14 +45,31 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             call.others.iter().for_each(|(name, text)| columns.cell(name, text));
         }
         has_clients |= *first_client.get_or_insert_with(|| call.client.clone()) != call.client;
-        let (key, op, output) = habits.operation(&call, &mut builder)?;
+        let (key, op, outcome) = habits.operation(&call, &mut builder)?;
+        let output = match outcome {
+            Outcome::AnsweredWith(output) => Some(output),
+            Outcome::NoEffect => {
+                builder.fail(call.line, key.as_ref(), &op);
+                return Ok(());
+            }
+            Outcome::Answered | Outcome::Unknown => None,
+        };
         let operation = match call.returned.zip(output) {
             Some((at, output)) => {
                 Operation::called(clients.of(&call.client), call.at, op).returned(at, output)
             }
             None => Operation::called(clients.of_unanswered(&call.client), call.at, op),
         };
-        builder.push_of(call.line, Operation { key, ..operation }, &clients)
+        let operation = Operation { key, ..operation };
+        if any(&call.input, members::NAME).and_then(Edn::word).is_some_and(drain::is_drain) {
+            return builder.push_drain(
+                call.line,
+                &operation,
+                drain::taken_by(call.line, &operation)?,
+                &mut clients,
+            );
+        }
+        builder.push_of(call.line, operation, &clients)
     })?;
     if has_events {
         builder.sort_by_call();

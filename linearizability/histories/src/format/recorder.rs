@@ -3,6 +3,7 @@ use super::{
     edn::{Edn, brief},
     events::Event,
     json::Who,
+    outcomes::{Ending, Evidence},
 };
 use crate::{
     History, HistoryBuilder, HistoryError, Op, Operation, Output, Return, Value, hash::FastMap, sort,
@@ -28,6 +29,8 @@ pub(super) enum End {
     Counted { key: Option<Value>, op: Op, sum: i64, is_repeated: bool },
     /// It took these values out of a queue, one after the other.
     Drained { key: Option<Value>, taken: Vec<Value> },
+    /// It read nil from a set, a counter or a bank. Clients write that for an empty object, and also for a read that found out nothing.
+    ReadNil { key: Option<Value> },
     /// It may have taken effect at any time since its call.
     Unknown { key: Option<Value>, op: Op },
     /// It did not take effect, or it makes no difference, as for a read that failed. The operation still shows the data type.
@@ -58,8 +61,14 @@ impl Recorder {
         Some(Call { client, call, returned: now, event })
     }
 
-    pub(super) fn end(&mut self, call: Call, end: End) -> Result<(), HistoryError> {
+    pub(super) fn end(&mut self, call: Call, end: End, evidence: Evidence<'_>) -> Result<(), HistoryError> {
         let Call { client, call, returned, event } = call;
+        let ending = match end {
+            End::Unknown { .. } | End::ReadNil { .. } => Ending::Unknown,
+            End::DidNotTakePlace { .. } => Ending::Failed,
+            End::Answered { .. } | End::Counted { .. } | End::Drained { .. } => Ending::Succeeded,
+        };
+        self.builder.count(event.line, ending, evidence);
         let (key, op, output) = match end {
             End::Answered { key, op, output } => (key, op, Some(output)),
             End::Counted { key, op, sum, is_repeated } => {
@@ -67,10 +76,15 @@ impl Recorder {
                 (key, op, Some(Output::Value(sum.into())))
             }
             End::Drained { key, taken } => {
-                let drain = Call { client, call, returned, event };
-                return self.drain(&drain, key.as_ref(), taken);
+                // If nothing else happened during the drain, it may as well have taken one moment.
+                let is_alone = event.at.is_none() && returned == call + 1;
+                let returned =
+                    Some(Return { at: if is_alone { call } else { returned }, output: Output::Null });
+                let drain = Operation { client, key, op: Op::Deq, call, returned };
+                return self.builder.push_drain(event.line, &drain, taken, &mut self.clients);
             }
             End::Unknown { key, op } => (key, op, None),
+            End::ReadNil { .. } => return Ok(()),
             End::DidNotTakePlace { key, op } => {
                 if let Some(op) = op {
                     self.builder.fail(event.line, key.as_ref(), &op);
@@ -85,22 +99,6 @@ impl Recorder {
         let returned = output.map(|output| Return { at: returned, output });
         let operation = Operation { client, key, op, call, returned };
         self.builder.push_of(event.line, operation, &self.clients)
-    }
-
-    /// Records a dequeue for each value that was taken. If nothing else happened meanwhile, they took effect at one moment, in their order.
-    /// Otherwise their times are unknown: each gets a client of its own, and they may have any order.
-    fn drain(&mut self, drain: &Call, key: Option<&Value>, taken: Vec<Value>) -> Result<(), HistoryError> {
-        let Call { client, call, returned, event } = drain;
-        let is_alone = event.at.is_none() && *returned == call + 1;
-        for value in taken {
-            let (client, returned) = match is_alone {
-                true => (*client, *call),
-                false => (self.clients.new_client(&event.process), *returned),
-            };
-            let dequeue = Operation::called(client, *call, Op::Deq).returned(returned, Output::Value(value));
-            self.builder.push_of(event.line, Operation { key: key.cloned(), ..dequeue }, &self.clients)?;
-        }
-        Ok(())
     }
 
     /// Returns the calls that never completed.
@@ -192,6 +190,11 @@ impl Clients {
     fn new_client(&mut self, process: &Edn) -> u64 {
         self.names.push(process.word().map_or_else(|| process.to_string(), str::to_owned));
         Self::FIRST + self.names.len() as u64 - 1
+    }
+
+    /// Returns a new client with the name of this one.
+    pub(super) fn beside(&mut self, client: u64) -> u64 {
+        self.new_client(&Edn::Keyword(self.name(client)))
     }
 
     /// Returns a client for one operation that never got a response. The operation stays open forever, and its process may continue as

@@ -1,10 +1,9 @@
-//! Converts a table row to an operation: its request, outcome and response.
+//! Converts a table row to an operation: its request and response.
 use super::{
     columns::{Column, Header},
     csv::is_nothing,
-    doubts::is_answered,
     edn::{Edn, brief},
-    fields::{self, Unread, is_acknowledgement, is_blank, is_error, is_failure, is_no, is_not_found},
+    fields::{self, Unread, is_acknowledgement, is_blank},
     http::{self, Outcome},
     json::Json,
     keys::Columns,
@@ -14,7 +13,6 @@ use super::{
 use crate::{
     HistoryError, Op, Operation, Output, Value,
     function::{Arguments, Function, Kind},
-    hash::FastSet,
 };
 
 /// The cells of a row. An empty cell is `None`.
@@ -252,49 +250,6 @@ impl Row<'_> {
     /// Returns when it was answered, if it was.
     pub(super) fn end(&self, outcome: &Outcome) -> Option<&str> {
         self.get(Column::End).filter(|_| *outcome != Outcome::Unknown)
-    }
-
-    /// Returns the outcome of the operation. `codes` are the columns with HTTP codes. Whatever they say, the outcome is unknown if another
-    /// column says that the operation failed, or if it has no end. `written` are values that look like failures.
-    pub(super) fn outcome(&self, function: Function, codes: &[Column], written: &FastSet<&str>) -> Outcome {
-        let says = |column, what: fn(&str) -> bool| self.get(column).is_some_and(what);
-        // The column for responses may have words for what happened, beside the value.
-        let has_word = Self::only_finds(function) && self.found_in == Column::Value;
-        let is_flag = fields::is_flag(self.header.name(Column::Output));
-        let finds_nothing = says(Column::Error, is_not_found)
-            || says(Column::Status, is_not_found)
-            || has_word
-                && (says(Column::Output, is_not_found)
-                    || is_flag && says(Column::Output, |cell| is_no(cell) || cell == "0"));
-        let answer =
-            if has_word && self.get(Column::Output).is_none() { Column::Value } else { Column::Output };
-        let is_failed = self.get(answer).is_some_and(|cell| is_failure(cell) && !written.contains(cell))
-            || has_word && says(Column::Output, is_no);
-        if self.get(Column::End).is_none() {
-            return Outcome::Unknown;
-        } else if finds_nothing && Self::only_finds(function) {
-            return Outcome::AnsweredWith(Output::Null);
-        } else if self.has_failed()
-            || is_failed
-            || (finds_nothing || says(Column::Error, fields::is_lack))
-                && function.is_silent()
-                && function != Function::Delete
-        {
-            return Outcome::Unknown;
-        }
-        let code = codes.iter().find_map(|column| http::number(self.get(*column)?));
-        code.map_or(Outcome::Answered, |code| http::outcome(code, function))
-    }
-
-    /// Returns whether a column says that something went wrong. A status that is a word, and none of those for a response, is taken for an
-    /// error: then the operation may have taken effect, and a correct history is not accused.
-    pub(super) fn has_failed(&self) -> bool {
-        let is_word = |cell: &str| http::number(cell).is_none() && cell.parse::<f64>().is_err();
-        let is_failure =
-            |column| self.get(column).is_some_and(|cell| is_word(cell) && !is_answered(&cell.to_lowercase()));
-        [Column::Ok, Column::Status, Column::Code].into_iter().any(is_failure)
-            || self.get(Column::Ok) == Some("0")
-            || self.get(Column::Error).is_some_and(is_error)
     }
 
     fn output(&self, function: Function) -> Output {

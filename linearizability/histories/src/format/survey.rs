@@ -7,7 +7,7 @@ use super::{
     events::{Event, Kind},
     jepsen::for_each_event,
 };
-use crate::{HistoryError, function::Function};
+use crate::{DataType, HistoryError, Output, Value, function::Function};
 
 /// The shape of an event's `:value`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -56,10 +56,7 @@ impl Survey {
                 survey.shape = shape;
                 is_shape_certain = function.arguments().is_empty();
             }
-            let value = match (survey.shape, event.value.elements()) {
-                (Shape::Independent, Some([_, value])) => value,
-                _ => &event.value,
-            };
+            let value = survey.without_key(&event);
             survey.accounts.meet(function, value);
             if event.key.is_some() && event.kind == Kind::Ok && function.is_read() {
                 survey.reads_nil = event.value == Edn::Nil;
@@ -88,6 +85,31 @@ impl Survey {
         let sums_up =
             |function: Function| function.counts() || matches!(function, Function::Add | Function::Transfer);
         self.changes_by.is_some_and(sums_up)
+    }
+
+    /// Returns what a read finds in an empty set, counter or bank. Only the other reads tell a counter with `add` from a set.
+    pub(super) fn empty(&self, text: &str, chosen: Option<DataType>) -> Output {
+        let mut is_counter =
+            chosen == Some(DataType::Counter) || self.changes_by.is_some_and(Function::counts);
+        // The reader reports a malformed event when it gets there.
+        let _ = for_each_event(text, |event| {
+            let is_read = event.kind == Kind::Ok && Function::named(event.name()) == Some(Function::Read);
+            is_counter |= is_read && matches!(self.without_key(&event), Edn::Scalar(Value::Number(_)));
+            Ok(if is_counter { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        });
+        let balances = self.accounts.balances(&Edn::Map(Vec::new())).unwrap_or_default();
+        if is_counter {
+            Output::Value(0.into())
+        } else {
+            Output::Array(balances.into_iter().map(Value::Number).collect())
+        }
+    }
+
+    fn without_key<'a>(&self, event: &'a Event) -> &'a Edn {
+        match (self.shape, event.value.elements()) {
+            (Shape::Independent, Some([_, value])) => value,
+            _ => &event.value,
+        }
     }
 
     fn has_transfers(&self) -> bool {

@@ -23,6 +23,7 @@ use super::{
     columns::{Column, Header, Meaning},
     csv::Csv,
     doubts::{self, recognise_status, refuse_doubtful_sums},
+    drain,
     edn::{self, brief},
     fields::Unread,
     http::{self, Outcome},
@@ -30,6 +31,7 @@ use super::{
     latency,
     recorder::Clients,
     row::{Cells, Row, Values},
+    status::Statuses,
     times::Times,
 };
 use crate::{History, HistoryBuilder, HistoryError, hash::FastMap};
@@ -199,7 +201,8 @@ fn history(
     others: Vec<Vec<(String, String)>>,
 ) -> Result<History, HistoryError> {
     latency::add_ends(&mut header, &mut rows)?;
-    recognise_status(&mut header.columns, &rows);
+    let glossary = builder.glossary.clone();
+    recognise_status(&mut header.columns, &rows, &glossary);
     let mut others = others.into_iter();
     let row = |(line, cells)| {
         let others = others.next().unwrap_or_default();
@@ -211,15 +214,17 @@ fn history(
     let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
     let codes = [Column::Code, Column::Status].into_iter().filter(has_codes).collect::<Vec<_>>();
     let mut outcomes = Vec::with_capacity(rows.len());
-    let (written, mut unread) = (doubts::written_failures(&rows), Unread::new(builder.declared()));
+    let statuses = Statuses { codes, written: doubts::written_failures(&rows), glossary: &glossary };
+    let mut unread = Unread::new(builder.declared());
     for row in &rows {
         let function = row.function()?;
-        let outcome = row.outcome(function, &codes, &written);
+        let (outcome, evidence) = statuses.of(row, function);
+        builder.count(row.line, outcome.ending(), evidence);
         row.check_unread(function, &outcome, &mut unread)?;
         outcomes.push((function, outcome));
     }
-    for column in [Column::Code, Column::Status].into_iter().filter(|_| codes.is_empty()) {
-        doubts::refuse_other_codes(&rows, column)?;
+    for column in [Column::Code, Column::Status].into_iter().filter(|_| statuses.codes.is_empty()) {
+        doubts::refuse_other_codes(&rows, column, &glossary)?;
     }
     builder.answers_in(header.name(if header.place(Column::Output).is_some() {
         Column::Output
@@ -240,7 +245,9 @@ fn history(
         }
         let has_effect = outcome != Outcome::NoEffect;
         let operation = row.operation(function, outcome, &mut times, &mut clients)?;
-        if has_effect {
+        if has_effect && row.get(Column::Op).is_some_and(drain::is_drain) {
+            builder.push_drain(row.line, &operation, drain::taken_by(row.line, &operation)?, &mut clients)?;
+        } else if has_effect {
             let pushed = builder.push_of(row.line, operation, &clients);
             pushed.map_err(|error| error.dated(&times.written))?;
         } else {

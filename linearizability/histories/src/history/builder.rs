@@ -9,6 +9,7 @@ use crate::{
         answers,
         edn::brief,
         keys::{Columns, KeyColumns},
+        outcomes::{Ending, Evidence, Glossary},
         recorder::{Clients, name_of},
         times::Times,
     },
@@ -36,6 +37,7 @@ pub struct HistoryBuilder {
     pub(super) absent: Option<Value>,
     /// The file's name for the field with the responses, if writes may have more than null there.
     pub(super) answer_field: Option<String>,
+    pub(crate) glossary: Glossary,
 }
 
 impl Default for HistoryBuilder {
@@ -49,6 +51,7 @@ impl Default for HistoryBuilder {
             is_from_file: false,
             absent: None,
             answer_field: None,
+            glossary: Glossary::default(),
         }
     }
 }
@@ -174,7 +177,7 @@ impl HistoryBuilder {
     /// Lets objects start with whatever explains the responses: a bank, or objects that are only read.
     #[doc(hidden)]
     pub fn open_start(mut self) -> Self {
-        self.history.start = Start::Open;
+        (self.history.start, self.history.is_start_inferred) = (Start::Open, true);
         self
     }
 
@@ -202,6 +205,11 @@ impl HistoryBuilder {
         if !self.history.remarks.contains(&remark) {
             Arc::make_mut(&mut self.history.remarks).push(remark);
         }
+    }
+
+    /// Counts an operation of the file. A reader counts all of them, or none.
+    pub(crate) fn count(&mut self, line: usize, ending: Ending, evidence: Evidence<'_>) {
+        Arc::make_mut(&mut self.history.tally).add(line, ending, evidence);
     }
 
     /// Counts a line of the file that is not an operation.
@@ -342,30 +350,6 @@ impl HistoryBuilder {
             _ => "none",
         };
         Err(HistoryError::Initial { data_type, initial: initial.expect("one was given").clone(), expected })
-    }
-
-    /// Sorts the elements of each set that was read, so that equal sets are the same array. Converts an addition's count of new elements to
-    /// whether its own was new.
-    fn read_sets(&mut self) {
-        let interner = Arc::make_mut(&mut self.history.interner);
-        for operation in &mut self.history.operations {
-            if let (Function::Add, Answer::Value(Symbol(new @ (0 | 1)))) =
-                (operation.class.function, operation.class.answer)
-            {
-                operation.class.answer = Answer::Bool(new == 1);
-            }
-            if operation.class.function == Function::Read {
-                self.history.is_read_whole = true;
-                if let Answer::Array(node) = operation.class.answer {
-                    let mut values = interner.array_values(node);
-                    if !values.is_sorted_by(|one, next| one < next) {
-                        values.sort_unstable();
-                        values.dedup();
-                        operation.class.answer = Answer::Array(interner.array(&values));
-                    }
-                }
-            }
-        }
     }
 
     /// Converts a counter's additions to increments.

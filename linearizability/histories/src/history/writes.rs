@@ -92,7 +92,7 @@ impl HistoryBuilder {
                 let (name, text) = (write.class.function.name(), brief(text));
                 let reason = format!(
                     "`{name}` returned `{text}` in `{field}`, which is ambiguous; if it is the value that was \
-                     there before, call the operation `get-and-set`; if the write may have failed, say so in a field `error`; \
+                     there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; \
                      otherwise leave `{field}` empty for writes"
                 );
                 return Err(HistoryError::NoOperation { line: write.line as usize, reason });

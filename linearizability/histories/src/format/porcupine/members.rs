@@ -10,19 +10,22 @@ use crate::{
     format::{
         columns::{Column, letters},
         edn::{Edn, brief},
-        fields::{is_acknowledgement, is_blank, is_error, is_not_found},
+        fields::{is_acknowledgement, is_blank, is_error, is_lack, is_not_found},
+        http::Outcome,
         jepsen::member,
+        outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite_error},
     },
     function::{Arguments, Function},
     hash::FastSet,
 };
 
-const NAME: &[&str] = &["Op", "op", "F", "f", "Kind", "kind", "Type", "type"];
+pub(super) const NAME: &[&str] = &["Op", "op", "F", "f", "Kind", "kind", "Type", "type"];
 const VALUE: &[&str] = &["Value", "value", "Val", "val", "Output", "output", "Result", "result"];
 const VERSION: &[&str] = &["Version", "version"];
 const ERROR: &[&str] = &["Err", "err", "Error", "error"];
 const OK: &[&str] = &["Ok", "ok", "OK", "Success", "success", "Swapped", "swapped"];
 const FOUND: &[&str] = &["Found", "found", "Exists", "exists"];
+const LAB_ERRORS: [&str; 3] = ["ErrVersion", "ErrNoKey", "ErrMaybe"];
 /// Members that say who asked, and where.
 const LABELS: [&str; 10] =
     ["id", "opid", "requestid", "reqid", "seq", "seqnum", "node", "nodeid", "server", "serverid"];
@@ -50,12 +53,12 @@ impl Habits {
         self.flags.extend([OK, FOUND].into_iter().filter(is_set).map(|names| (function, names[0])));
     }
 
-    /// Returns the key, the request, and the response unless the outcome is unknown.
+    /// Returns the key, the request, and the outcome, which includes any response.
     pub(super) fn operation(
         &self,
         call: &Call,
         builder: &mut HistoryBuilder,
-    ) -> Result<(Option<Value>, Op, Option<Output>), HistoryError> {
+    ) -> Result<(Option<Value>, Op, Outcome), HistoryError> {
         let is_lab = self.has_versions && self.has_errors;
         let mut input =
             Members { form: &call.input, read: Vec::new(), line: call.line, function: Function::Read };
@@ -65,15 +68,57 @@ impl Habits {
             input.others().for_each(|(name, member)| columns.cell(&name.text(), &member.text()));
         }
         if call.returned.is_none() {
-            return Ok((key, op, None));
+            builder.count(call.line, Ending::Unknown, Evidence::Response);
+            return Ok((key, op, Outcome::Unknown));
         }
         let mut output = Members { form: &call.output, read: Vec::new(), ..input };
-        let (op, answer) = if is_lab { output.of_lab(op)? } else { (op, output.answer(self, builder)?) };
-        if answer.is_some() {
+        let error = output.take(ERROR);
+        let word = error.map(Edn::text).unwrap_or_default();
+        let is_defined = builder.glossary.exact(&word).is_some();
+        let is_of_lab = is_lab && !is_defined && LAB_ERRORS.contains(&&*word);
+        if let Some(error) = error.filter(|_| !is_of_lab && !is_defined && letters(&word) == "errversion") {
+            return Err(output.unjudged(error));
+        }
+        // Go writes most errors as `{}`.
+        let has_error = matches!(error, Some(Edn::Map(_)))
+            || is_error(&word)
+            || is_lack(&word) && output.function.is_silent();
+        let (outcome, mut evidence) = match (has_error || is_defined) && !is_of_lab {
+            true => of_error(&word, op.function(), &builder.glossary),
+            false => (Outcome::Answered, Evidence::Word(&word)),
+        };
+        let (op, outcome) = match outcome {
+            Outcome::Answered if is_lab => {
+                let (op, answer) = output.of_lab(op, if is_of_lab { &word } else { "OK" })?;
+                (op, answer.map_or(Outcome::Unknown, Outcome::AnsweredWith))
+            }
+            Outcome::Answered if output.take(&["Unknown", "unknown"]) == Some(&Edn::Bool(true)) => {
+                evidence = Evidence::Word("Unknown");
+                (op, Outcome::Unknown)
+            }
+            Outcome::Answered => (op, Outcome::AnsweredWith(output.answer(self, builder, false)?)),
+            Outcome::AnsweredWith(Output::Null) => {
+                (op, Outcome::AnsweredWith(output.answer(self, builder, true)?))
+            }
+            other => (op, other),
+        };
+        if outcome.ending() == Ending::Succeeded {
             output.refuse_others(builder)?;
         }
-        Ok((key, op, answer))
+        let ending = if is_of_lab && word == "ErrMaybe" { Ending::Unknown } else { outcome.ending() };
+        builder.count(call.line, ending, evidence);
+        Ok((key, op, outcome))
     }
+}
+
+fn of_error<'a>(error: &'a str, function: Function, glossary: &Glossary) -> (Outcome, Evidence<'a>) {
+    let outcome = match glossary.exact(error) {
+        Some(meaning) => meaning.outcome(function),
+        None if is_not_found(error) && function.finds_values() => Outcome::AnsweredWith(Output::Null),
+        None if is_indefinite_error(error) || is_bare_failure(error) => Outcome::Unknown,
+        None => return glossary.unfamiliar(error, function),
+    };
+    (outcome, Evidence::Word(error))
 }
 
 /// An input or an output, and which of its members were read.
@@ -168,40 +213,26 @@ impl<'a> Members<'a> {
             })?);
         }
         if function.arguments().is_empty() && function != Function::Delete {
-            // Generators make up a value forevery operation.
+            // Generators make up a value for every operation.
             self.mark(member(input, "value"));
         }
         let key = self.mark(member(input, "key")).and_then(Edn::value);
         Ok((key, Op::new(function, arguments).expect("all arguments are there, of the right kinds")))
     }
 
+    /// Returns the response. `is_absent` says that the operation's error is one for a missing key.
     fn answer(
         &mut self,
         habits: &Habits,
         builder: &mut HistoryBuilder,
-    ) -> Result<Option<Output>, HistoryError> {
+        is_absent: bool,
+    ) -> Result<Output, HistoryError> {
         let function = self.function;
-        let [error, mut ok, found] = [ERROR, OK, FOUND].map(|names| self.take(names));
+        let [mut ok, found] = [OK, FOUND].map(|names| self.take(names));
         let value = match self.form {
             Edn::Map(_) => self.take(VALUE).or_else(|| ok.take_if(|ok| !matches!(ok, Edn::Bool(_)))),
             other => Some(other),
         };
-        // Go writes most errors as `{}`.
-        let error = error.filter(|error| matches!(error, Edn::Map(_)) || is_error(&error.text()));
-        let is_absent = error.is_some_and(|error| is_not_found(&error.text())) && function.finds_values();
-        if let Some(error) = error.filter(|error| letters(&error.text()) == "errversion") {
-            return Err(self.unjudged(error));
-        }
-        if let Some(error) = error.filter(|_| !is_absent) {
-            builder.remark(format!(
-                "an operation with an error in `{}` may or may not have taken effect",
-                self.name(error)
-            ));
-            return Ok(None);
-        }
-        if self.take(&["Unknown", "unknown"]) == Some(&Edn::Bool(true)) {
-            return Ok(None);
-        }
         if let Some(other) = [ok, found].into_iter().flatten().find(|flag| !matches!(flag, Edn::Bool(_))) {
             return Err(self.unjudged(other));
         }
@@ -219,7 +250,7 @@ impl<'a> Members<'a> {
                 if function == Function::Contains { found.or(ok) } else { ok.or(found) }.filter(is_meant);
             let is_done = flag.map(|flag| *flag == Edn::Bool(true));
             let has_number = matches!(function, Function::Acquire | Function::Add);
-            return Ok(Some(match (value, said, is_done) {
+            return Ok(match (value, said, is_done) {
                 (Some(Edn::Bool(done)), ..) if found.is_none() => {
                     Output::Bool(*done && is_done != Some(false))
                 }
@@ -228,7 +259,7 @@ impl<'a> Members<'a> {
                 }
                 (_, Some(other), _) if !is_acknowledgement(&other.text()) => return Err(self.unjudged(other)),
                 (.., is_done) => is_done.map_or(Output::Null, Output::Bool),
-            }));
+            });
         }
         if let Some(flag) = denied {
             if !function.finds_values() || said.is_some() {
@@ -247,7 +278,7 @@ impl<'a> Members<'a> {
         if let Some(value) = value {
             builder.answers_in(self.name(value));
         }
-        Ok(Some(match value.unwrap_or(&Edn::Nil) {
+        Ok(match value.unwrap_or(&Edn::Nil) {
             Edn::Scalar(Value::Number(sum)) if function.counts() => Output::Value((*sum).into()),
             // A set and a log are read as a whole, and a counter has a number.
             Edn::Vector(found) if function.arguments().is_empty() => {
@@ -261,27 +292,24 @@ impl<'a> Members<'a> {
             }
             Edn::Bool(false) => Output::Bool(false),
             _ => Output::from(said.and_then(Edn::value)),
-        }))
+        })
     }
 
     /// Returns the response of a get or a put of the labs.
-    fn of_lab(&mut self, op: Op) -> Result<(Op, Option<Output>), HistoryError> {
-        let error = self.take(ERROR);
-        let word = error.map(Edn::text).unwrap_or_default();
+    fn of_lab(&mut self, op: Op, word: &str) -> Result<(Op, Option<Output>), HistoryError> {
         let version = any(self.form, VERSION);
         let output = match op {
-            Op::PutIfVersion { version: asked, .. } => match &*word {
+            Op::PutIfVersion { version: asked, .. } => match word {
                 "ErrVersion" => Output::Bool(false),
                 "ErrNoKey" => Output::Value(0.into()),
                 "ErrMaybe" => Output::Null,
-                word if is_acknowledgement(word) => {
+                _ => {
                     self.mark(version.filter(|told| told.value() == asked.checked_add(1).map(Value::from)));
                     Output::Bool(true)
                 }
-                _ => return Ok((op, None)),
             },
             Op::Get | Op::Read if word == "ErrNoKey" => return Ok((Op::GetVersioned, Some(Output::Null))),
-            Op::Get | Op::Read if is_acknowledgement(&word) => {
+            Op::Get | Op::Read if word == "OK" => {
                 let value = self.take(VALUE).and_then(Edn::value).unwrap_or_else(|| "".into());
                 let version = self.mark(version).and_then(Edn::value);
                 return Ok(match version {

@@ -1,0 +1,194 @@
+//! `synod lin` accounts for every row, and no word for an outcome turns a wrong history into a pass.
+use std::path::Path;
+
+use proptest::{prelude::*, sample::select};
+use serde_json::{Value, json};
+
+use crate::{folder, json_of, program, says, stdout, write_file};
+
+/// Checks a table whose rows are `op,value,cells`, one after the other on one key.
+#[track_caller]
+fn check(here: &Path, columns: &str, rows: &[&str], flags: &str, code: i32, words: &str) {
+    let rows = rows.iter().zip(1..).map(|(row, time)| format!("1,k,{time}0,{time}5,{row}\n"));
+    write_file(here, "h", format!("client,key,start,end,op,value,{columns}\n{}", rows.collect::<String>()));
+    says(here, &format!("lin h {flags}"), code, words);
+}
+
+#[test]
+fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
+    let (here, stale) = (folder("lin-words"), ["put,a,ACK", "put,b,ACK", "get,a,ok"]);
+    check(
+        &here,
+        "status",
+        &stale,
+        "",
+        2,
+        "`ACK` (2 operations, first in line 2)\n  state it with --outcome ACK=",
+    );
+    check(
+        &here,
+        "status",
+        &stale,
+        "--outcome ack=ok",
+        1,
+        "3 calls: 3 succeeded (2 `ACK`, 1 `ok`), 0 failed, 0 unknown",
+    );
+    check(&here, "status", &stale, "--outcome *=unknown", 0, "2 unknown (`ACK`)");
+    check(&here, "status", &stale, "--outcome ACK=yes", 2, "WORD=ok");
+    check(&here, "status", &["put,a,ok", "get,a,ok", "put,b,odd"], "", 0, "1 unknown (unfamiliar `odd`)");
+    check(
+        &here,
+        "status",
+        &["put,a,ok", "get,z,ok", "put,b,odd"],
+        "--outcome od=ok",
+        1,
+        "`od` applies to no operation",
+    );
+    // Neither word changes the verdict alone.
+    check(&here, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2, "`gone`");
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_meaning_decides_its_rows() {
+    let here = folder("lin-meanings");
+    for (columns, rows, definition) in [
+        ("status", ["put,a,ok", "put,b,rejected", "get,b,ok"], "rejected=fail"),
+        ("status", ["put,a,0", "put,b,7", "get,b,0"], "7=fail"),
+        ("status", ["put,1,ok", "cas,1->2,mismatch", "get,1,ok"], "mismatch=false"),
+        ("result", ["put,a,ok", "put,b,ok", "get,a,served"], "served=ok"),
+        ("output", ["put,a,applied", "put,b,applied", "get,,a"], "applied=ok"),
+        ("output", ["put,a,", "get,,a", "get,,KeyError"], "KeyError=not-found"),
+        ("ok,error", ["put,a,true,", "get,a,true,", "get,,false,no entry k"], "no*=not-found"),
+        ("ok,code", ["put,a,true,200", "get,a,true,200", "get,,false,404"], "404=not-found"),
+    ] {
+        check(&here, columns, &rows, "", 2, "--outcome");
+        check(&here, columns, &rows, &format!("--outcome {definition}"), 1, "✗");
+    }
+    let lost = ["put,a,ACK,", "put,b,ACK,read tcp: i/o timeout", "get,a,ACK,"];
+    check(
+        &here,
+        "status,error",
+        &lost,
+        "--outcome ACK=ok --outcome *=fail",
+        0,
+        "1 unknown (`read tcp: i/o timeout`)",
+    );
+}
+
+#[test]
+fn a_history_without_a_response_that_could_be_wrong_is_not_checked() {
+    let here = folder("lin-unchecked");
+    check(
+        &here,
+        "status",
+        &["put,a,ok", "get,,timeout"],
+        "",
+        3,
+        "? not checked: no response could have been wrong",
+    );
+    check(&here, "status", &["put,a,ok"], "--consistency causal", 3, "not checked");
+    check(&here, "status", &["put,a,400"], "", 3, "1 failed (`400`)");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+#[ignore = "slow"]
+fn a_search_ends_within_the_memory_that_the_process_may_have() {
+    let here = folder("lin-ulimit");
+    // The repeated values rule out every shortcut, and the last response fails only after all orders were tried.
+    let enqueues = (0..40).map(|client| format!("{client},enq,{},1,2\n", client / 2));
+    let dequeues = (1..=41).map(|time| format!("1,deq,{},{time}0,{time}5\n", time % 20));
+    write_file(
+        &here,
+        "h",
+        format!("client,op,value,start,end\n{}", enqueues.chain(dequeues).collect::<String>()),
+    );
+    let mut shell = synod_tests_child::Program::new("sh");
+    shell.args(["-c", "ulimit -v 900000; exec \"$0\" lin h", env!("CARGO_BIN_EXE_synod")]).current_dir(&here);
+    crate::has(&stdout(&shell.output()), "try a larger --memory");
+}
+
+/// An operation and its value, which is `None` for a read that found nothing.
+type Call = (&'static str, Option<u32>);
+
+/// Returns a correct history, and the same with a lost write, a stale read or a duplicate in this round.
+fn planted(fault: usize, rounds: u32, round: u32) -> [Vec<Call>; 2] {
+    let [write, read] = if fault == 2 { ["enqueue", "dequeue"] } else { ["write", "read"] };
+    let right: Vec<_> =
+        (11..11 + rounds).flat_map(|value| [(write, Some(value)), (read, Some(value))]).collect();
+    let mut wrong = right.clone();
+    wrong[2 * round as usize + 1].1 = (fault != 0).then_some(10 + round);
+    [right, wrong]
+}
+
+/// Writes a history in each format. The words are those of a write, of a read, and of a read that found nothing.
+fn formats(calls: &[Call], column: &str, words: [&str; 3]) -> Vec<String> {
+    let mut texts = vec![String::new(); 9];
+    (texts[0], texts[1]) = (format!("client,op,value,start,end,{column}\n"), "process,type,f,value\n".into());
+    for (&(op, value), start) in calls.iter().zip((0..).step_by(2)) {
+        let (end, is_write, value) = (start + 1, ["write", "enqueue"].contains(&op), json!(value));
+        let (asked, found) = if is_write { (&value, &Value::Null) } else { (&Value::Null, &value) };
+        let word = words[usize::from(!is_write) + usize::from(value.is_null())];
+        let (input, output) = (json!({"Op": op, "Value": asked}), json!({"Value": found, "Err": word}));
+        let own = if is_write { json!({"f": op, "value": value}) } else { json!({"f": op}) };
+        let mut add = |format: usize, line: &dyn ToString| texts[format] += &(line.to_string() + "\n");
+        add(0, &format!("1,{op},{value},{start},{end},{word}"));
+        add(2, &json!({"client": 1, "op": op, "value": value, "start": start, "end": end, column: word}));
+        add(3, &json!({"client": 1, "call": start, "return": end, "op": own, "output": found}));
+        add(4, &json!({"ClientId": 1, "Input": input, "Call": start, "Output": output, "Return": end}));
+        for (event, value, member) in [("invoke", asked, input), ("ok", &value, output)] {
+            let edn = value.to_string().replace("null", "nil");
+            add(1, &format!("1,{event},{op},{value}"));
+            add(5, &json!({"ClientId": 1, "Kind": event == "ok", "Value": member, "Id": start}));
+            add(6, &json!({"process": 1, "type": event, "f": op, "value": value, "error": word}));
+            add(7, &format!("{{:process 1 :type :{event} :f :{op} :value {edn} :error {word:?}}}"));
+            add(8, &format!("1\t:{event}\t:{op}\t{edn}"));
+        }
+    }
+    texts
+}
+
+/// Returns the verdict on each text.
+fn verdicts(texts: &[String], flags: &[String]) -> Vec<Value> {
+    let here = folder("lin-planted");
+    let mut program = program(&here, "lin --json");
+    for (number, text) in texts.iter().enumerate() {
+        write_file(&here, number.to_string(), text);
+        program.args([number.to_string()]);
+    }
+    program.args(flags);
+    json_of(&program.output())["files"].as_array().expect("a verdict for each file").clone()
+}
+
+fn word(usual: &'static [&'static str]) -> impl Strategy<Value = String> {
+    prop_oneof![3 => select(usual).prop_map(str::to_owned), 1 => "[A-Z][a-z]{5,8}(Error|_OK| 7)?"]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(100))]
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_planted_fault_never_passes(
+        (fault, round, later) in (0..3_usize, 1..5_u32, 1..3_u32),
+        column in select(&["status", "outcome", "ok", "error", "code", "result"][..]),
+        written in word(&["ok", "ACK", "applied", "STORED", "+OK", "committed", "NoError", "✓"]),
+        read in word(&["ok", "hit", "VALUE", "served", "SUCCESS", "S_OK"]),
+        absent in word(&["not_found", "KeyError", "ENOENT", "miss", "rpc error: code = NotFound", "unknown key"]),
+    ) {
+        let words = [&*written, &read, &absent];
+        let [right, wrong] = planted(fault, round + later, round).map(|calls| formats(&calls, column, words));
+        let flags = [format!("--outcome={written}=ok"), format!("--outcome={read}=ok"), format!("--outcome={absent}=not-found")];
+        for (texts, expected) in [(wrong, "not_linearizable"), (right, "linearizable")] {
+            for (text, found) in texts.iter().zip(verdicts(&texts, &[])) {
+                let asks = found["error"].as_str().is_some_and(|error| error.contains("--outcome"));
+                prop_assert!(found["verdict"] == expected || asks, "{found}\n{text}");
+            }
+            for (text, found) in texts.iter().zip(verdicts(&texts, &flags)) {
+                let is_counted = found["outcomes"]["succeeded"]["count"] == 2 * (round + later);
+                prop_assert!(found["verdict"] == expected && is_counted, "{found}\n{text}");
+            }
+        }
+    }
+}

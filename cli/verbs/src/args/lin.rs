@@ -1,0 +1,94 @@
+//! The arguments of `synod lin`.
+use std::{path::PathBuf, time::Duration};
+
+use clap::Args;
+use synod_linearizability::{DataType, Format, outcomes::Definition};
+
+use super::{bytes, patience};
+use crate::{exit, lin::consistency::RequestedModel};
+
+const LIN_EXAMPLES: &str = "\
+Examples:
+  synod lin synod-out/raft-seed-7/history.jsonl   a history from `synod run`
+  synod lin history.edn jepsen.log h.json.gz      Jepsen and Porcupine histories, plain or gzipped
+  synod lin --model queue --timeout 10s h.jsonl   name the data type, and set a time limit
+  synod lin --consistency causal h.jsonl          check a weaker consistency model
+  synod lin --consistency read-committed t.jsonl  transactions on lists or registers, as in Elle
+  synod lin --initial 0 history.edn               registers that start at 0 instead of nil
+  synod lin --key path h.csv                      the column `path` names the object
+  synod lin --outcome ACK=ok h.csv                the status `ACK` means success
+  synod lin --json *.jsonl                        print the results as JSON
+  synod lin h.jsonl --html h.html                 an HTML timeline that shows where the search failed
+
+A history has one JSON object per line. Times may have any unit, and `return` is null if no response arrived:
+  {\"client\":2,\"call\":79,\"return\":2067,\"op\":{\"f\":\"cas\",\"key\":1,\"from\":3,\"to\":4},\"output\":false}
+It may also be a CSV table with the header client,op,key,value,start,end.
+For a transaction, `ok` is true if it committed, false if it aborted, and null if the outcome is unknown:
+  {\"client\":1,\"call\":0,\"return\":5,\"txn\":[[\"append\",\"x\",1],[\"r\",\"y\",[2,3]]],\"ok\":true}";
+
+#[derive(Debug, Args)]
+#[command(after_help = format!("{LIN_EXAMPLES}\n\n{}", exit::HELP))]
+pub(crate) struct LinArgs {
+    /// History files, not directories; `-` is standard input
+    #[arg(required = true, value_name = "FILE")]
+    pub files: Vec<PathBuf>,
+
+    /// The data type [default: inferred from the operations]: register, cas-register, kv, queue, stack, set,
+    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd. The last is the
+    /// whole store of etcd's robustness tests; Jepsen's etcd logs are a cas-register
+    #[arg(long, value_name = "MODEL")]
+    pub model: Option<DataType>,
+
+    /// Check only this consistency model [default: linearizable; if that fails, also report which weaker models
+    /// hold]: linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes,
+    /// writes-follow-reads. For transactions [default: serializable]: read-uncommitted, read-committed,
+    /// snapshot-isolation, serializable, strict-serializable; the first four also take the prefix strong-session- or
+    /// strong-
+    #[arg(long, value_name = "C")]
+    pub consistency: Option<RequestedModel>,
+
+    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv. `etcd` is Porcupine's copy of Jepsen's
+    /// etcd logs, where `:fail :cas` means that the comparison failed; in `jepsen` it means that nothing happened
+    #[arg(long, value_name = "FORMAT")]
+    pub format: Option<Format>,
+
+    /// The initial value of a register or key [default: nil], of a counter [default: 0], or of each bank account.
+    /// '{0 100, 1 0}' sets accounts one by one [default: inferred from the reads in Jepsen histories, otherwise 10]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    pub initial: Option<String>,
+
+    /// The column or member that names the object of an operation, besides one called `key`. Separate several by commas
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    pub key: Vec<String>,
+
+    /// A column or member that is not part of the key; it is ignored even if it would change the verdict
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    pub not_key: Vec<String>,
+
+    /// The meaning of a status or an error: ok, fail (no effect), unknown (may have taken effect), not-found (a read
+    /// found no value), or false (a condition did not hold). Repeat it for each word. A WORD with `*` matches only
+    /// unfamiliar words, and '*=unknown' matches them all
+    #[arg(long, value_name = "WORD=MEANING", allow_hyphen_values = true)]
+    pub outcome: Vec<Definition>,
+
+    /// Whether the accounts of a bank in a Jepsen history may be overdrawn [default: refuse a history where one is]
+    #[arg(long, value_name = "BOOL")]
+    pub negative_balances: Option<bool>,
+
+    /// Time limit for each file; after it the verdict is unknown
+    #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
+    pub timeout: Option<Duration>,
+
+    /// Memory limit of a search, such as 512MB [default: 8GiB, but on Linux at most a third of what the machine, the
+    /// container and ulimit allow]
+    #[arg(long, value_name = "B", value_parser = bytes)]
+    pub memory: Option<usize>,
+
+    /// Print the results as JSON
+    #[arg(long)]
+    pub json: bool,
+
+    /// Also write the history as a self-contained HTML timeline; takes one FILE only
+    #[arg(long, value_name = "OUT")]
+    pub html: Option<PathBuf>,
+}

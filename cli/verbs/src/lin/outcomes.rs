@@ -1,0 +1,120 @@
+//! Reports how the operations of a file ended, and finds out whether an unfamiliar word could change the verdict.
+//!
+//! An unknown outcome allows everything that any other meaning of a word allows. So a violation stands whatever the words mean, and a pass
+//! stands only if every combination of their other meanings passes too.
+use serde_json::{Value, json};
+use synod_lab_core::styles;
+use synod_linearizability::outcomes::{Count, Definition, Ending, Meaning, Tally};
+
+use super::{keys::argument, refusal::Refusal};
+
+const ENDINGS: [(Ending, &str); 3] =
+    [(Ending::Succeeded, "succeeded"), (Ending::Failed, "failed"), (Ending::Unknown, "unknown")];
+/// A line of text names this many words of one ending. JSON has all.
+const SHOWN: usize = 5;
+/// The combinations of more unfamiliar words than this are not tried, because each needs a pass over the file.
+const MAX_TRIED: usize = 4;
+
+fn total(words: &[&Count]) -> usize {
+    words.iter().map(|count| count.operations).sum()
+}
+
+/// Returns the line below a verdict, such as "3 calls: 2 succeeded (`ok`), 0 failed, 1 unknown (`timeout`)".
+pub(super) fn text(tally: &Tally) -> String {
+    let parts = ENDINGS.map(|(ending, name)| {
+        let words = tally.words(ending);
+        let describe = |count: &Count| {
+            let word = match &*count.word {
+                "" if ending == Ending::Unknown => "without a response".to_owned(),
+                "" => "with a response".to_owned(),
+                word if count.is_unfamiliar => format!("unfamiliar {}", quoted(word)),
+                word => quoted(word),
+            };
+            if words.len() == 1 { word } else { format!("{} {word}", count.operations) }
+        };
+        match total(&words) {
+            0 => format!("0 {name}"),
+            total => format!("{total} {name} ({})", list(&words, describe)),
+        }
+    });
+    let calls: usize = ENDINGS.iter().map(|(ending, _)| total(&tally.words(*ending))).sum();
+    format!("{}: {}", styles::count(calls as u64, "call"), parts.join(", "))
+}
+
+pub(super) fn json(tally: &Tally) -> Value {
+    let word = |count: &&Count| {
+        let word = Some(&count.word).filter(|word| !word.is_empty());
+        json!({ "word": word, "count": count.operations, "line": count.first_line, "unfamiliar": count.is_unfamiliar })
+    };
+    let members = ENDINGS.into_iter().map(|(ending, name)| {
+        let words = tally.words(ending);
+        (name, json!({ "count": total(&words), "words": words.iter().map(word).collect::<Value>() }))
+    });
+    members.collect()
+}
+
+/// Returns a note for each definition that decided nothing, which may be a typo.
+pub(super) fn unused(tally: &Tally, definitions: &[Definition]) -> Vec<String> {
+    let words: Vec<&Count> = ENDINGS.iter().flat_map(|(ending, _)| tally.words(*ending)).collect();
+    // The formats of Jepsen and Synod fix the meanings of their own words.
+    let is_fixed = |word: &str| ["", ":ok", ":fail", ":info"].contains(&word);
+    let is_used =
+        |known: &Definition| words.iter().any(|count| !is_fixed(&count.word) && known.matches(&count.word));
+    let unused = definitions.iter().filter(|known| known.word != "*" && !is_used(known));
+    unused.map(|known| format!("--outcome {} applies to no operation", quoted(&known.word))).collect()
+}
+
+pub(super) fn unfamiliar(tally: &Tally) -> Vec<&Count> {
+    tally.words(Ending::Unknown).into_iter().filter(|count| count.is_unfamiliar).collect()
+}
+
+/// Returns whether the history is known to pass under every meaning of these words.
+pub(super) fn always_passes(words: &[&Count], passes: impl Fn(Vec<Definition>) -> bool) -> bool {
+    const MEANINGS: [Meaning; 3] = [Meaning::Ok, Meaning::Fail, Meaning::NotFound];
+    let combination = |mut number: usize| {
+        let define = |count: &&Count| {
+            let meaning = MEANINGS[number % MEANINGS.len()];
+            number /= MEANINGS.len();
+            Definition { word: count.word.clone(), meaning }
+        };
+        words.iter().map(define).collect()
+    };
+    words.len() <= MAX_TRIED && (0..MEANINGS.len().pow(words.len() as u32)).map(combination).all(passes)
+}
+
+/// Asks for the meanings of these words.
+pub(super) fn refusal(words: &[&Count]) -> Refusal {
+    let describe = |count: &Count| {
+        let operations = styles::count(count.operations as u64, "operation");
+        format!("{} ({operations}, first in line {})", quoted(&count.word), count.first_line)
+    };
+    let example = argument(&[&format!("{}=MEANING", shortened(&words[0].word, "*"))]);
+    Refusal::Ambiguous(format!(
+        "the verdict may depend on the meaning of {}\n  \
+         state it with --outcome {example}, once for each word; a `*` in the word stands for any text. MEANING is one of\n    \
+         ok         the operation succeeded\n    \
+         fail       it certainly had no effect\n    \
+         unknown    it may have taken effect, as after a timeout\n    \
+         not-found  a read found no value\n    \
+         false      its condition did not hold, as for a `cas` that found another value",
+        list(words, describe)
+    ))
+}
+
+fn list(words: &[&Count], describe: impl Fn(&Count) -> String) -> String {
+    let mut parts: Vec<String> = words.iter().take(SHOWN).map(|count| describe(count)).collect();
+    if words.len() > SHOWN {
+        parts.push(format!("and {}", styles::count((words.len() - SHOWN) as u64, "more word")));
+    }
+    parts.join(", ")
+}
+
+fn quoted(word: &str) -> String {
+    format!("`{}`", shortened(word, "…"))
+}
+
+/// Cuts a message to a part of one line, since it may be a whole stack trace.
+fn shortened(word: &str, mark: &str) -> String {
+    let start: String = word.chars().take_while(|letter| !letter.is_control()).take(80).collect();
+    if start.len() < word.len() { start + mark } else { start }
+}

@@ -1,0 +1,61 @@
+//! The default of `--memory`, which keeps a search within what the system gives this process, so that it ends with a verdict.
+use std::{fs, path::Path};
+
+/// A search counts only its tables, and a table that grows needs its old and its new size at once.
+const SHARE: u64 = 3;
+
+/// Returns this many GiB, or a third of the tightest limit of the process, its container and the machine if that is less. Only Linux has
+/// the files with these limits.
+pub(crate) fn default_limit(gib: u64) -> usize {
+    let tightest = tightest(|path| fs::read_to_string(path).unwrap_or_default());
+    let limit = tightest.map_or(u64::MAX, |bytes| bytes / SHARE).min(gib << 30);
+    usize::try_from(limit).unwrap_or(usize::MAX)
+}
+
+fn tightest(read: impl Fn(&Path) -> String) -> Option<u64> {
+    // A limit that is not set is a word, such as `unlimited` or `max`.
+    let number = |file: &Path, label: &str| -> Option<u64> {
+        read(file).lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
+    };
+    let mut limits = vec![
+        number("/proc/self/limits".as_ref(), "Max address space"),
+        number("/proc/self/limits".as_ref(), "Max data size"),
+        number("/proc/meminfo".as_ref(), "MemTotal:").map(|kib| kib << 10),
+    ];
+    for line in read("/proc/self/cgroup".as_ref()).lines() {
+        let (root, group, file) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+            [_, "", group] => ("/sys/fs/cgroup", group, "memory.max"),
+            [_, "memory", group] => ("/sys/fs/cgroup/memory", group, "memory.limit_in_bytes"),
+            _ => continue,
+        };
+        // The limits of a group's ancestors apply too, and a container may see its own group as the root.
+        let groups = Path::new(group.trim_start_matches('/')).ancestors();
+        limits.extend(groups.map(|group| number(&Path::new(root).join(group).join(file), "")));
+    }
+    limits.into_iter().flatten().min()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check(files: &[(&str, &str)], expected: Option<u64>) {
+        let read =
+            |path: &Path| files.iter().filter(|(name, _)| path == *name).map(|(_, text)| *text).collect();
+        assert_eq!(tightest(read), expected);
+    }
+
+    #[test]
+    fn the_tightest_limit_counts() {
+        let machine = ("/proc/meminfo", "MemTotal:   8 kB\nMemFree: 1 kB");
+        check(&[], None);
+        check(&[machine], Some(8192));
+        let process = "Max data size  unlimited  unlimited  bytes\nMax address space  900  1000  bytes";
+        check(&[machine, ("/proc/self/limits", process)], Some(900));
+        let (own, parent) =
+            (("/sys/fs/cgroup/a/b/memory.max", "max"), ("/sys/fs/cgroup/a/memory.max", "700\n"));
+        check(&[machine, ("/proc/self/cgroup", "0::/a/b"), own, parent], Some(700));
+        let root = ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "600");
+        check(&[machine, ("/proc/self/cgroup", "3:cpu:/x\n2:memory:/docker/1"), root], Some(600));
+    }
+}

@@ -1,0 +1,225 @@
+//! Counts how the operations of a file ended, by the word that says so, and applies the meanings that the user gives to words.
+//!
+//! An unfamiliar word counts as an unknown outcome, which never accuses a correct history but may hide a violation. So the [`Tally`] marks
+//! such words, and `synod lin` tries their other meanings before it reports a pass.
+use std::str::FromStr;
+
+use super::{columns::letters, http::Outcome, row::Row};
+use crate::{Output, function::Function, hash::FastMap, sort};
+
+/// What a word says about its operation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Meaning {
+    Ok,
+    /// The operation had no effect, and its client learned nothing.
+    Fail,
+    Unknown,
+    /// A read found no value, or the condition of an operation was false.
+    NotFound,
+}
+
+impl Meaning {
+    pub(super) fn outcome(self, function: Function) -> Outcome {
+        let may_find_nothing =
+            Row::only_finds(function) || matches!(function, Function::Delete | Function::GetAndSet);
+        match self {
+            Meaning::Ok => Outcome::Answered,
+            Meaning::Unknown => Outcome::Unknown,
+            Meaning::NotFound if may_find_nothing => Outcome::AnsweredWith(Output::Null),
+            Meaning::NotFound if function.admits(&Output::Bool(false)).is_ok() => {
+                Outcome::AnsweredWith(Output::Bool(false))
+            }
+            Meaning::Fail | Meaning::NotFound => Outcome::NoEffect,
+        }
+    }
+}
+
+/// A word with the meaning that the user gives it, as in `ACK=ok`.
+#[derive(Clone, Debug)]
+pub struct Definition {
+    pub word: String,
+    pub meaning: Meaning,
+}
+
+impl Definition {
+    /// Returns whether it is about this word, in any case. A `*` stands for any text.
+    pub fn matches(&self, word: &str) -> bool {
+        let (pattern, word) = (self.word.to_ascii_lowercase(), word.to_ascii_lowercase());
+        let Some((first, others)) = pattern.split_once('*') else { return pattern == word };
+        let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
+        let between = word.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
+        between.is_some_and(|between| {
+            middle.split('*').try_fold(between, |rest, part| Some(rest.split_once(part)?.1)).is_some()
+        })
+    }
+}
+
+impl FromStr for Definition {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const HOW: &str = "write WORD=ok, WORD=fail, WORD=unknown, WORD=not-found or WORD=false, with one word for each flag";
+        let (word, meaning) = text.rsplit_once('=').filter(|(word, _)| !word.trim().is_empty()).ok_or(HOW)?;
+        let meaning = match &*letters(meaning) {
+            "ok" => Meaning::Ok,
+            "fail" => Meaning::Fail,
+            "unknown" => Meaning::Unknown,
+            "notfound" | "false" => Meaning::NotFound,
+            _ => return Err(HOW),
+        };
+        Ok(Definition { word: word.trim().to_owned(), meaning })
+    }
+}
+
+/// The user's definitions. Of several that match, the first counts.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Glossary(pub(crate) Vec<Definition>);
+
+impl Glossary {
+    /// Looks up a word that the user has spelled out. Only that overrides a meaning that the reader knows.
+    pub(super) fn exact(&self, word: &str) -> Option<Meaning> {
+        self.0.iter().find(|known| known.word.eq_ignore_ascii_case(word)).map(|known| known.meaning)
+    }
+
+    /// Decides the outcome of an operation by a word that the reader does not know.
+    pub(super) fn unfamiliar<'a>(&self, word: &'a str, function: Function) -> (Outcome, Evidence<'a>) {
+        let by_pattern = || self.0.iter().find(|known| known.matches(word)).map(|known| known.meaning);
+        match self.exact(word).or_else(by_pattern) {
+            Some(meaning) => (meaning.outcome(function), Evidence::Word(word)),
+            None => (Outcome::Unknown, Evidence::Unfamiliar(word)),
+        }
+    }
+}
+
+/// The words for a request whose response was lost.
+const LOST: [&str; 12] = [
+    "timeout",
+    "timedout",
+    "deadlineexceeded",
+    "unavailable",
+    "indeterminate",
+    "connectionreset",
+    "connreset",
+    "connectionrefused",
+    "connrefused",
+    "connectionlost",
+    "connectionclosed",
+    "brokenpipe",
+];
+
+/// Returns whether a status says that the outcome is unknown, and nothing else.
+pub(super) fn is_indefinite(status: &str) -> bool {
+    let word = letters(status);
+    let word =
+        ["error", "err", "request", "context"].iter().find_map(|it| word.strip_prefix(it)).unwrap_or(&word);
+    let word = ["error", "exception"].iter().find_map(|it| word.strip_suffix(it)).unwrap_or(word);
+    LOST.contains(&word) || ["unknown", "info", "maybe"].contains(&word)
+}
+
+/// Like [`is_indefinite`], for an error message, which may have other words around the cause.
+pub(super) fn is_indefinite_error(message: &str) -> bool {
+    let letters = letters(message);
+    LOST.iter().any(|word| letters.contains(word)) || is_indefinite(message)
+}
+
+/// Returns whether a word says only that something went wrong. Programs also write these for a timeout.
+pub(super) fn is_bare_failure(word: &str) -> bool {
+    ["error", "err", "exception", "fail", "failed", "failure", "false", "no", "0", "0.0", "{}"]
+        .iter()
+        .any(|bare| word.eq_ignore_ascii_case(bare))
+}
+
+/// What decided the outcome of an operation.
+#[derive(Clone, Copy, Debug)]
+pub enum Evidence<'a> {
+    /// No word did: the operation has a response, or lacks one.
+    Response,
+    Word(&'a str),
+    Unfamiliar(&'a str),
+}
+
+/// How an operation ended.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Ending {
+    Succeeded,
+    Failed,
+    Unknown,
+}
+
+impl Outcome {
+    pub(super) fn ending(&self) -> Ending {
+        match self {
+            Outcome::Answered | Outcome::AnsweredWith(_) => Ending::Succeeded,
+            Outcome::NoEffect => Ending::Failed,
+            Outcome::Unknown => Ending::Unknown,
+        }
+    }
+}
+
+/// The operations whose ending one word decided.
+#[derive(Clone, Debug)]
+pub struct Count {
+    /// It is empty for [`Evidence::Response`].
+    pub word: String,
+    pub operations: usize,
+    pub first_line: usize,
+    pub is_unfamiliar: bool,
+}
+
+/// The endings of all operations of a file, including those that a history leaves out because they had no effect.
+#[derive(Clone, Debug, Default)]
+pub struct Tally([FastMap<String, Count>; 3]);
+
+impl Tally {
+    pub fn add(&mut self, line: usize, ending: Ending, evidence: Evidence<'_>) {
+        let (word, is_unfamiliar) = match evidence {
+            Evidence::Response => ("", false),
+            Evidence::Word(word) => (word, false),
+            Evidence::Unfamiliar(word) => (word, true),
+        };
+        let counts = &mut self.0[ending as usize];
+        if let Some(count) = counts.get_mut(word) {
+            count.operations += 1;
+            count.is_unfamiliar |= is_unfamiliar;
+        } else {
+            let count = Count { word: word.to_owned(), operations: 1, first_line: line, is_unfamiliar };
+            counts.insert(word.to_owned(), count);
+        }
+    }
+
+    /// Returns the words that decided this ending, the most frequent first.
+    pub fn words(&self, ending: Ending) -> Vec<&Count> {
+        let mut counts = self.0[ending as usize].values().collect::<Vec<_>>();
+        sort::by(&mut counts, |one, other| {
+            (other.operations, one.first_line, &one.word).cmp(&(
+                one.operations,
+                other.first_line,
+                &other.word,
+            ))
+        });
+        counts
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.iter().all(FastMap::is_empty)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_star_stands_for_any_text() {
+        let matches =
+            |pattern: &str, word| format!("{pattern}=ok").parse::<Definition>().unwrap().matches(word);
+        assert!(matches("ack", "ACK") && matches("*", "a") && matches("code = *key*", "code = no key x"));
+        assert!(!matches("ack", "NACK") && !matches("a*a", "a") && !matches("*b*a*", "ab"));
+    }
+
+    #[test]
+    fn a_status_that_only_mentions_a_timeout_is_not_one() {
+        assert!(["timeout", "TimeoutError", "ERR_TIMED_OUT", "ErrMaybe"].into_iter().all(is_indefinite));
+        assert!(!["ok after timeout", "KeyError", "unknown key", "error"].into_iter().any(is_indefinite));
+    }
+}
