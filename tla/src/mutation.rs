@@ -71,6 +71,8 @@ impl Original {
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
         mutant.assumptions.clear();
+        // An edit may remove the first use of a word, which must not change every `CHOOSE`.
+        mutant.ranks = original.ranks.clone();
         mutant
     }
 }

@@ -23,6 +23,7 @@ use store::{Edge, Row, Store};
 mod meter;
 mod machine;
 mod values;
+mod order;
 mod compile;
 mod collections;
 mod relation;
@@ -95,7 +96,7 @@ pub(crate) fn search(
 ) -> Result<Report, Unfinished> {
     let variables = &model.spec.vars;
     let (store, edges, excluding, current, successor, within) = Default::default();
-    let (compiler, machine) = (Compiler::new(variables), Machine::new(variables.len(), limits));
+    let (compiler, machine) = (Compiler::new(variables), Machine::new(model, limits));
     let actions = model.actions.clone();
     let mut search =
         Search { actions, compiler, machine, store, edges, steps: 0, excluding, current, successor, within };

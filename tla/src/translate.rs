@@ -23,6 +23,8 @@ mod instances;
 mod unknown;
 mod levels;
 mod kinds;
+mod ranks;
+pub(crate) use ranks::Ranks;
 mod build;
 pub(crate) use build::{call1, call2, in_32_bits};
 mod lower;
@@ -74,6 +76,9 @@ pub(crate) struct Translated {
     pub(crate) about_actions: Vec<Arc<str>>,
     /// The places of the definitions that the cfg names.
     pub(crate) places: BTreeMap<Arc<str>, Place>,
+    pub(crate) ranks: Ranks,
+    /// Whether values of different kinds may meet, so that the search must check each comparison.
+    pub(crate) mixes_kinds: bool,
     /// The place of the SPECIFICATION or INIT.
     pub(crate) at: Place,
 }
@@ -110,6 +115,8 @@ impl Translated {
             used: Vec::new(),
             about_actions: Vec::new(),
             places: BTreeMap::new(),
+            ranks: Ranks::default(),
+            mixes_kinds: false,
             at: at.clone(),
         }
     }

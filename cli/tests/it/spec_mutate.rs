@@ -64,12 +64,38 @@ NeverTwo == x # 2";
     let expected = "n > 3: a model has fewer states or steps
 {1, 9}: all models have as many states and steps as before
 UNCHANGED x: a model has fewer states or steps
+x: a model has fewer states or steps
 TRUE: Safe breaks in M";
     assert_eq!(details("spec M.tla --mutate --json"), expected);
     write_file(&here, "M.own.cfg", "INIT Init NEXT Next PROPERTY Itself CHECK_DEADLOCK FALSE");
     assert!(!details("spec M.tla --mutate --json --cfg own").contains("breaks"));
     let only = "spec M.tla --mutate --json --cfg M.cfg --cfg wit_two --only Small:";
     assert_eq!(details(only), "n > 3: the witness M.wit_two is no longer reachable");
+}
+
+#[test]
+fn assigned_values_are_mutated() {
+    let spec = r#"EXTENDS Naturals
+VARIABLE job
+Init == job = [state |-> "new", tries |-> 0, ok |-> FALSE]
+Try == LET next == job.tries + 1 IN job.state = "new" /\ job' = [job EXCEPT !.state = "running", !.tries = next]
+End == job.state = "running" /\ job' = [state |-> "done", tries |-> 0, ok |-> TRUE]
+Next == Try \/ End
+Sound == job.tries < 2 /\ (job.state = "done" => job.ok)"#;
+    let here =
+        model("mutate-values", &[("M", spec)], "INIT Init NEXT Next INVARIANT Sound CHECK_DEADLOCK FALSE");
+    let report: Json = json_of(&synod(&here, "spec M.tla --mutate --json"));
+    for (result, name) in [
+        ("survived", "Try: job.tries + 1 --> job.tries"),
+        ("survived", "Try: !.tries = next --> !.tries = @"),
+        ("caught", r#"Try: state = "running" --> state = "done""#),
+        ("survived", r#"End: state |-> "done" --> state |-> "new""#),
+        ("survived", "End: tries |-> 0 --> tries |-> 1"),
+        ("caught", "End: ok |-> TRUE --> ok |-> FALSE"),
+    ] {
+        let mutant = report["mutants"].as_array().expect("a list").iter().find(|it| it["name"] == name);
+        assert!(mutant.is_some_and(|it| it["result"] == result), "{name}: {report:#}");
+    }
 }
 
 #[test]

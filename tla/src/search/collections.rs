@@ -50,6 +50,15 @@ impl Compiler {
         Box::new(move |m| of(a(m)?, b(m)?))
     }
 
+    fn of_sets(&mut self, a: &Expr, b: &Expr, of: fn(Set, Set) -> Set) -> Code {
+        let (a, b) = (self.set(a), self.set(b));
+        Box::new(move |m| {
+            let (a, b) = (a(m)?, b(m)?);
+            m.comparable(a.iter().chain(b.iter()))?;
+            Ok(Value::Set(of(a, b)))
+        })
+    }
+
     fn each(&mut self, exprs: &[Expr]) -> Vec<Code> {
         exprs.iter().map(|it| self.value(it)).collect()
     }
@@ -84,21 +93,31 @@ impl Compiler {
             }
             (_, Expr::Domain(function)) if !matches!(**function, Expr::FnDef(..)) => {
                 let (key, function) = (self.value(element), self.value(function));
-                return Box::new(move |m| values::has_key(&key(m)?, &function(m)?));
+                return Box::new(move |m| match (key(m)?, function(m)?) {
+                    (key, function) if m.mixes_kinds => m.contains(&values::domain(&function)?, &key),
+                    (key, function) => values::has_key(&key, &function),
+                });
             }
             (_, Expr::FunctionSet(keys, _)) => {
                 let (element, keys) = (self.value(element), self.set(keys));
-                return Box::new(move |m| match element(m)?.function_domain() {
-                    Some(domain) => Ok(domain == *keys(m)?),
-                    None => Ok(false),
+                return Box::new(move |m| {
+                    let element = element(m)?;
+                    let Some(domain) = element.function_domain() else {
+                        return m.has_other_kind(&element, "a function").map(|()| false);
+                    };
+                    let keys = Value::Set(keys(m)?);
+                    m.equal(&Value::set(domain), &keys)
                 });
             }
             (_, Expr::Any) => Box::new(|_| true),
             (_, Expr::Powerset(_)) => Box::new(|it| matches!(it, Value::Set(_))),
             (_, Expr::SeqSet(_)) => Box::new(|it| matches!(it, Value::Tuple(_))),
             (_, Expr::Cartesian(sets)) => {
-                let length = sets.len();
-                Box::new(move |it| matches!(it, Value::Tuple(items) if items.len() == length))
+                let (element, length) = (self.value(element), sets.len());
+                return Box::new(move |m| match element(m)? {
+                    Value::Tuple(items) => Ok(items.len() == length),
+                    other => m.has_other_kind(&other, "a tuple").map(|()| false),
+                });
             }
             (_, Expr::RecordSet(fields)) => {
                 let names: BTreeSet<_> = fields.iter().map(|(name, _)| name.clone()).collect();
@@ -107,8 +126,8 @@ impl Compiler {
             _ => {
                 let (element, whole) = (self.value(element), self.value(whole));
                 return Box::new(move |m| {
-                    let element = element(m)?;
-                    values::contains(&whole(m)?, &element)
+                    let (element, whole) = (element(m)?, whole(m)?);
+                    m.contains(&whole, &element)
                 });
             }
         };
@@ -125,6 +144,7 @@ impl Compiler {
                     for item in &items {
                         elements.insert(item(m)?);
                     }
+                    m.comparable(&elements)?;
                     Ok(Value::set(elements))
                 })
             }
@@ -143,9 +163,9 @@ impl Compiler {
                 })
             }
             Expr::BigUnion(sets) => self.big_union(sets),
-            Expr::Union(a, b) => self.binary(a, b, |a, b| Ok(Value::Set(values::union(set(a)?, set(b)?)))),
-            Expr::Intersect(a, b) => self.binary(a, b, |a, b| Ok(Value::set(&*set(a)? & &*set(b)?))),
-            Expr::SetMinus(a, b) => self.binary(a, b, |a, b| Ok(Value::set(&*set(a)? - &*set(b)?))),
+            Expr::Union(a, b) => self.of_sets(a, b, values::union),
+            Expr::Intersect(a, b) => self.of_sets(a, b, |a, b| (&*a & &*b).into()),
+            Expr::SetMinus(a, b) => self.of_sets(a, b, |a, b| (&*a - &*b).into()),
             Expr::Powerset(base) => {
                 let base = self.set(base);
                 Box::new(move |m| {
@@ -174,10 +194,14 @@ impl Compiler {
             }
             Expr::Cardinality(a) => self.unary(a, |it| Ok(Value::Int(set(it)?.len() as i64))),
             Expr::IsFiniteSet(a) => self.unary(a, |it| set(it).map(|_| Value::Bool(true))),
-            // The translation has already filtered the candidates, and made sure that the first one is TLC's.
-            Expr::Choose(_, candidates, _) => self.unary(candidates, |it| {
-                set(it)?.first().cloned().map_or_else(|| undefined("a CHOOSE with no candidate".into()), Ok)
-            }),
+            // The translation has already filtered the candidates, and has put its refusal in the place of the condition.
+            Expr::Choose(_, candidates, refusal) => {
+                let (candidates, refusal) = (self.set(candidates), self.value(refusal));
+                Box::new(move |m| {
+                    let candidates = candidates(m)?;
+                    m.least(&candidates).map_or_else(|| refusal(m), Ok)
+                })
+            }
             _ => self.function(expr),
         }
     }
@@ -200,6 +224,7 @@ impl Compiler {
                     union = values::union(union, part);
                     m.hold((union.len() - before) * each)?;
                 }
+                m.comparable(union.iter())?;
                 Ok(Value::Set(union))
             })
         })
@@ -269,7 +294,16 @@ impl Compiler {
             Expr::SingleFn(key, value) => {
                 self.binary(key, value, |key, value| Ok(Value::func([(key, value)].into())))
             }
-            Expr::FnMerge(a, b) => self.binary(a, b, values::merge),
+            Expr::FnMerge(a, b) => {
+                let merged = self.binary(a, b, values::merge);
+                Box::new(move |m| {
+                    let merged = merged(m)?;
+                    if let Value::Fn(pairs) = &merged {
+                        m.comparable(pairs.keys())?;
+                    }
+                    Ok(merged)
+                })
+            }
             _ => self.sequence(expr),
         }
     }

@@ -170,26 +170,32 @@ impl Compiler {
             }
             Expr::Eq(a, b) | Expr::Neq(a, b) => {
                 let (a, b, is_equal) = (self.value(a), self.value(b), matches!(expr, Expr::Eq(..)));
-                Box::new(move |m| Ok((a(m)? == b(m)?) == is_equal))
+                Box::new(move |m| {
+                    let (a, b) = (a(m)?, b(m)?);
+                    Ok(m.equal(&a, &b)? == is_equal)
+                })
             }
             Expr::In(element, set) => self.membership(element, set),
             Expr::Subset(part, whole) => {
                 let (part, whole) = (self.set(part), self.value(whole));
                 Box::new(move |m| {
                     let (part, whole) = (part(m)?, whole(m)?);
-                    part.iter().try_fold(true, |all, it| Ok(all && values::contains(&whole, it)?))
+                    part.iter().try_fold(true, |all, it| Ok(m.contains(&whole, it)? && all))
                 })
             }
             Expr::Exists(name, set, body) | Expr::Forall(name, set, body) => {
                 let (set, decisive) = (self.set(set), matches!(expr, Expr::Exists(..)));
                 let (slot, body) = self.binding(name, |it| it.test(body));
                 Box::new(move |m| {
-                    for element in set(m)?.iter() {
-                        if m.with(slot, element.clone(), &body)? == decisive {
-                            return Ok(decisive);
+                    let (set, mut is_decided) = (set(m)?, false);
+                    for element in set.iter() {
+                        is_decided |= m.with(slot, element.clone(), &body)? == decisive;
+                        // In its own order, TLC may meet a value of the wrong kind before the deciding element.
+                        if is_decided && (!m.mixes_kinds || values::is_ordered(&set)) {
+                            break;
                         }
                     }
-                    Ok(!decisive)
+                    Ok(is_decided == decisive)
                 })
             }
             Expr::EnabledOp(action) => {
@@ -201,7 +207,16 @@ impl Compiler {
                 let (action, subscript) = (self.test(action), self.value(subscript));
                 let may_stutter = matches!(expr, Expr::BoxAction(..));
                 Box::new(move |m| {
-                    if subscript(m)? == m.in_next_state(&subscript)? { Ok(may_stutter) } else { action(m) }
+                    let (before, after) = (subscript(m)?, m.in_next_state(&subscript)?);
+                    if before == after {
+                        return Ok(may_stutter);
+                    }
+                    // TLC evaluates the action first, and does not look at the subscript of a true `[A]_v`.
+                    let holds = action(m)?;
+                    if !(holds && may_stutter) {
+                        m.comparable([&before, &after])?;
+                    }
+                    Ok(holds)
                 })
             }
             _ => return None,

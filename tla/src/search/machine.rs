@@ -2,7 +2,7 @@
 use tla_checker::{ast::Value, checker::format_value};
 
 use super::{Limits, meter::Meter};
-use crate::translate::Fault;
+use crate::translate::{Fault, Ranks, Translated};
 
 /// Why a formula has no value, or the search ends early.
 pub(crate) enum Stop {
@@ -55,6 +55,8 @@ pub(super) struct Machine {
     pub(super) actions: Vec<usize>,
     pub(super) printed: Vec<String>,
     pub(super) meter: Meter,
+    pub(super) ranks: Ranks,
+    pub(super) mixes_kinds: bool,
     /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its state as complete.
     pub(super) target: Option<usize>,
     memory: usize,
@@ -63,10 +65,22 @@ pub(super) struct Machine {
 }
 
 impl Machine {
-    pub(super) fn new(variables: usize, limits: Limits) -> Machine {
+    pub(super) fn new(model: &Translated, limits: Limits) -> Machine {
+        let (variables, ranks, mixes_kinds) = (model.spec.vars.len(), model.ranks.clone(), model.mixes_kinds);
         let (slots, actions, printed) = Default::default();
         let (memory, meter) = (limits.memory, Meter::new(limits));
-        Machine { slots, variables, actions, printed, meter, target: None, memory, taken: 0 }
+        Machine {
+            slots,
+            variables,
+            actions,
+            printed,
+            meter,
+            ranks,
+            mixes_kinds,
+            target: None,
+            memory,
+            taken: 0,
+        }
     }
 
     /// TLC branches at each disjunct while a variable has no value. After that it evaluates formulas, and stops at a true disjunct.

@@ -165,12 +165,12 @@ impl Relation {
                 })?;
                 only_if(holds, m)
             }
-            Relation::Assign(slot, value) => match (value(m)?, &m.slots[*slot]) {
-                (value, Some(assigned)) => only_if(value == *assigned, m),
+            Relation::Assign(slot, value) => match (value(m)?, m.slots[*slot].clone()) {
+                (value, Some(assigned)) => only_if(m.equal(&value, &assigned)?, m),
                 (value, None) => m.with(*slot, value, then),
             },
-            Relation::Pick(slot, set) => match (set(m)?, &m.slots[*slot]) {
-                (set, Some(assigned)) => only_if(set.contains(assigned), m),
+            Relation::Pick(slot, set) => match (set(m)?, m.slots[*slot].clone()) {
+                (set, Some(assigned)) => only_if(m.contains(&Value::Set(set), &assigned)?, m),
                 (set, None) => set.iter().try_for_each(|it| m.with(*slot, it.clone(), &mut *then)),
             },
             Relation::And(parts) => conjunction(parts, m, then),

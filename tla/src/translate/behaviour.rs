@@ -7,7 +7,7 @@ use tla_checker::{
 };
 
 use super::{
-    Fault, Modules, Purpose, Translated,
+    Fault, Modules, Purpose, Ranks, Translated,
     build::and,
     config::{Config, Replacement, name_of},
     did_you_mean,
@@ -22,9 +22,28 @@ pub(super) fn translate(
     config: &Config,
     purpose: Purpose<'_>,
 ) -> Result<Translated, Fault> {
+    let model = with_kinds(modules, root, config, purpose, false)?;
+    match config.ignored.iter().find(|(section, _)| *section == "SYMMETRY") {
+        _ if !model.mixes_kinds => Ok(model),
+        Some((_, node)) => {
+            Err(node.at.refuse("a SYMMETRY with values of mixed kinds, which TLC may fail to sort"))
+        }
+        // The formulas before the first conflict need guards too.
+        None => with_kinds(modules, root, config, purpose, true),
+    }
+}
+
+fn with_kinds(
+    modules: &Modules,
+    root: &Module,
+    config: &Config,
+    purpose: Purpose<'_>,
+    are_mixed: bool,
+) -> Result<Translated, Fault> {
     let (names, scope) = Names::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
+    (lowering.mixes_kinds, lowering.ranks) = (are_mixed, Ranks::of(modules, &root.name, &config.words));
     let cx = Context { scope, is_primed: false, role: Role::Value, enabling: None };
     let mut model =
         Translated::empty(lowering.names.variables.iter().map(|name| intern(name)).collect(), &root.at);
@@ -126,7 +145,7 @@ pub(super) fn translate(
             }
         }
     }
-    Ok(model)
+    Ok(Translated { mixes_kinds: lowering.mixes_kinds, ranks: lowering.ranks, ..model })
 }
 
 const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";

@@ -24,6 +24,8 @@ pub(super) struct Config {
     /// The sections that do not bear on the verdict, each with its definition.
     pub(super) ignored: Vec<(&'static str, Node)>,
     pub(super) constants: Vec<(Place, String, Replacement)>,
+    /// The tokens of the values, in the order of the text.
+    pub(super) words: Vec<String>,
 }
 
 pub(super) enum Replacement {
@@ -66,8 +68,10 @@ impl Config {
                         return Err(at.refuse("a value for an operator with these arguments"));
                     }
                     parser.expect("=").map_err(|fault| no_section(&at, &name).unwrap_or(fault))?;
+                    let first = parser.next;
                     let value =
                         if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
+                    config.words.extend(tokens[first..parser.next].iter().map(|it| it.text.clone()));
                     let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
                     let goes_on = parser.ahead(0).sort == Sort::Sign && !ends;
                     let Some(value) = value.filter(|_| !goes_on) else {

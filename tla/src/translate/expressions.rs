@@ -81,6 +81,7 @@ impl Parser<'_> {
         if self.depth > MAX_DEPTH {
             return Err(self.place().refuse(format!("an expression that nests more than {MAX_DEPTH} deep")));
         }
+        self.skip_label();
         let (start, mut node) = (self.next, self.prefixed(left)?);
         node.span = start..self.next;
         while let Some(right) = self.operator(BUILTIN_INFIX).or_else(|| self.operator(DEFINABLE_INFIX)) {
@@ -106,6 +107,21 @@ impl Parser<'_> {
         }
         self.depth -= 1;
         Ok(node)
+    }
+
+    /// A label such as `P0::` or `Step(i, j)::` names an expression for proofs, and does not change it.
+    fn skip_label(&mut self) {
+        let mut length = 1;
+        if self.is_ahead(1, "(") {
+            length = 2;
+            while self.ahead(length).sort == Sort::Name || self.is_ahead(length, ",") {
+                length += 1;
+            }
+            length += usize::from(self.is_ahead(length, ")"));
+        }
+        if self.peek().is_some_and(|name| name.sort == Sort::Name) && self.is_ahead(length, "::") {
+            self.next += length + 1;
+        }
     }
 
     fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, Fault> {

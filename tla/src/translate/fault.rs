@@ -26,8 +26,8 @@ pub(crate) struct Fault {
 }
 
 impl Place {
-    /// Returns whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, and
-    /// no verdict depends on the order of a `CHOOSE` in them. So the cautious refusals do not apply there.
+    /// Returns whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, so
+    /// the cautious refusals do not apply there.
     pub(super) fn is_confirmed(&self) -> bool {
         crate::shelf::is_packed_line(Path::new(&*self.file), self.line)
     }

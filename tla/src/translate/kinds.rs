@@ -1,10 +1,12 @@
 //! Type inference by unification, which shows that a model never compares values of different kinds.
 //!
 //! TLC stops with an error at `1 = "one"` or `{1, {2}}`, and the engine would go on. A model value may be compared with anything, so
-//! its kind stays unknown. The inference is cautious: it also refuses some models in which TLC never gets to such a comparison.
+//! its kind stays unknown. Where the inference fails, the search checks each comparison instead, which is slower.
 use std::{collections::BTreeMap, mem};
 
 use tla_checker::ast::Value;
+
+use super::{Fault, lower::Lowering};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Kind(usize);
@@ -19,7 +21,7 @@ impl Kind {
 enum Shape {
     Unknown,
     Same(Kind),
-    Scalar(&'static str),
+    Scalar,
     Set(Kind),
     /// The fields of a record or tuple may differ in kind, until a key that is not a literal selects `any` of them.
     Function {
@@ -29,21 +31,11 @@ enum Shape {
     },
 }
 
-impl Shape {
-    fn name(&self) -> &'static str {
-        match self {
-            Shape::Scalar(name) => name,
-            Shape::Set(_) => "a set",
-            _ => "a function, record or sequence",
-        }
-    }
-}
-
 pub(super) struct Kinds(Vec<Shape>);
 
 impl Kinds {
     pub(super) fn new() -> Kinds {
-        Kinds(["a Boolean", "a number", "a string"].map(Shape::Scalar).into())
+        Kinds(vec![Shape::Scalar; 3])
     }
 
     pub(super) fn unknown(&mut self) -> Kind {
@@ -68,8 +60,8 @@ impl Kinds {
         self.fields(key, (1..).map(Value::Int).zip(items.iter().copied()))
     }
 
-    /// Unifies two kinds. The error names two parts that conflict.
-    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), [&'static str; 2]> {
+    /// Unifies two kinds. Returns false if they conflict.
+    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> bool {
         let mut pairs = vec![(one, other)];
         while let Some((one, other)) = pairs.pop() {
             let (one, other) = (self.root(one), self.root(other));
@@ -82,7 +74,7 @@ impl Kinds {
                 }
                 (Shape::Set(a), Shape::Set(b)) => pairs.push((*a, *b)),
                 (Shape::Function { .. }, Shape::Function { .. }) => {}
-                (a, b) => return Err([a.name(), b.name()]),
+                _ => return false,
             }
             let merged = mem::replace(&mut self.0[one.0], Shape::Same(other));
             if let (
@@ -100,7 +92,7 @@ impl Kinds {
                 }
             }
         }
-        Ok(())
+        true
     }
 
     pub(super) fn is(&self, kind: Kind, scalar: Kind) -> bool {
@@ -117,5 +109,33 @@ impl Kinds {
     fn add(&mut self, shape: Shape) -> Kind {
         self.0.push(shape);
         Kind(self.0.len() - 1)
+    }
+}
+
+impl Lowering<'_> {
+    /// Returns the kind of a value in the cfg.
+    pub(super) fn kind_of(&mut self, value: &Value) -> Result<Kind, Fault> {
+        Ok(match value {
+            Value::Bool(_) => Kind::BOOLEAN,
+            Value::Int(_) => Kind::NUMBER,
+            Value::Str(_) => Kind::TEXT,
+            Value::Set(elements) => {
+                let all = self.kinds.unknown();
+                for element in elements.iter() {
+                    let kind = self.kind_of(element)?;
+                    if !self.kinds.unify(kind, all) && self.purpose.is_model() {
+                        return Err(self.at.refuse("a set in the cfg with values of different kinds"));
+                    }
+                }
+                self.kinds.set(all)
+            }
+            _ => self.kinds.unknown(),
+        })
+    }
+
+    pub(super) fn unify(&mut self, one: Kind, other: Kind) {
+        if !self.kinds.unify(one, other) && self.purpose.is_model() && !self.mixes_kinds {
+            self.mixes_kinds = !self.at.is_confirmed();
+        }
     }
 }

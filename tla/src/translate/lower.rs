@@ -14,7 +14,7 @@ use tla_checker::{
 };
 
 use super::{
-    Action, Fault, Place, Purpose,
+    Action, Fault, Place, Purpose, Ranks,
     build::{and, call1, call2, checked, int, opaque, or_fail},
     config::Replacement,
     enabled::Enabling,
@@ -87,6 +87,8 @@ const MAX_CALLS: i64 = 200;
 pub(super) struct Lowering<'a> {
     pub(super) names: Names<'a>,
     pub(super) kinds: Kinds,
+    pub(super) mixes_kinds: bool,
+    pub(super) ranks: Ranks,
     pub(super) purpose: Purpose<'a>,
     /// The place of the node that is being translated, and the highest level among its parts so far.
     pub(super) at: &'a Place,
@@ -121,6 +123,8 @@ impl<'a> Lowering<'a> {
             declared: names.entries.len(),
             names,
             kinds,
+            mixes_kinds: false,
+            ranks: Ranks::default(),
             purpose,
             at,
             level,
@@ -171,7 +175,7 @@ impl<'a> Lowering<'a> {
     /// Translates a node that is evaluated to a value of this kind.
     pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, Fault> {
         let term = self.lower(node, cx.with(Role::Value))?;
-        self.unify(term.kind, kind)?;
+        self.unify(term.kind, kind);
         Ok(term.expr)
     }
 
@@ -308,7 +312,7 @@ impl<'a> Lowering<'a> {
         {
             values.insert(0, call2(Expr::Add, Expr::Var(outer.depth.clone()), int(1)));
             let (call, result) = (Expr::FnCall(outer.name.clone(), values), outer.result);
-            iter::zip(outer.parameters.clone(), kinds).try_for_each(|(one, other)| self.unify(one, other))?;
+            iter::zip(outer.parameters.clone(), kinds).for_each(|(one, other)| self.unify(one, other));
             return Ok((call, result));
         }
         let Meaning::Defined { definition, scope, .. } = self.names.entries[entry].meaning else {
@@ -328,7 +332,7 @@ impl<'a> Lowering<'a> {
         let body = match &definition.body.form {
             Form::Binding(_, binders, body) if definition.is_recursive_function => {
                 let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
-                self.unify(key, kinds[0])?;
+                self.unify(key, kinds[0]);
                 formals.push(Expr::Var(name.clone()));
                 let (is_key, body) =
                     (self.member(&Expr::Var(name), domain), self.value(body, result, cx.within(scope))?);
@@ -448,32 +452,6 @@ impl<'a> Lowering<'a> {
             }
         }
         Expr::Lit(Value::set(all))
-    }
-
-    fn kind_of(&mut self, value: &Value) -> Result<Kind, Fault> {
-        Ok(match value {
-            Value::Bool(_) => Kind::BOOLEAN,
-            Value::Int(_) => Kind::NUMBER,
-            Value::Str(_) => Kind::TEXT,
-            Value::Set(elements) => {
-                let all = self.kinds.unknown();
-                for element in elements.iter() {
-                    let kind = self.kind_of(element)?;
-                    self.unify(kind, all)?;
-                }
-                self.kinds.set(all)
-            }
-            _ => self.kinds.unknown(),
-        })
-    }
-
-    pub(super) fn unify(&mut self, one: Kind, other: Kind) -> Result<(), Fault> {
-        match self.kinds.unify(one, other) {
-            Err([one, other]) if self.purpose.is_model() && !self.at.is_confirmed() => Err(self
-                .at
-                .refuse(format!("{one} and {other} in one place, which TLC may refuse to compare"))),
-            _ => Ok(()),
-        }
     }
 
     /// Returns a name that no other binder has. No name of TLA+ contains `$`.

@@ -15,6 +15,9 @@ use super::{
     tokens::{self, Sort, Token},
 };
 
+mod values;
+use values::{Piece, States, name_of};
+
 const FLIPS: [(&str, &str); 4] = [("=", "#"), (r"\in", r"\notin"), ("<", ">"), ("<=", ">=")];
 
 /// One small edit of a definition.
@@ -72,11 +75,13 @@ impl Parsed {
         let has_spec = specs.clone().any(|it| !it.name.starts_with("MC"));
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
             let (file, text) = read(module.at.file.as_ref().as_ref())?;
-            let mut found = Vec::new();
+            let (mut found, states) = (Vec::new(), &States::of(&self.0, &module.name));
             for (definition, body) in definitions(module) {
                 let actions = actions.clone();
-                Finder { module, text: &text, definition, actions, found: &mut found }.visit(body);
+                Finder { module, text: &text, definition, actions, states, found: &mut found }
+                    .define(definition, body);
             }
+            found.sort_by_key(|mutant| mutant.line);
             all.insert(file, found);
         }
         Ok(all)
@@ -100,17 +105,44 @@ fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     })
 }
 
+/// Returns the operands of a formula, without the keys of an `EXCEPT` and the definitions of a `LET`.
+fn parts(node: &Node) -> Vec<&Node> {
+    match &node.form {
+        Form::Builtin(_, operands) | Form::Call(_, operands) => operands.iter().collect(),
+        Form::Binding(_, binders, body) => {
+            binders.iter().filter_map(|it| it.set.as_ref()).chain([&**body]).collect()
+        }
+        Form::Let(_, body) | Form::Lambda(_, body) => vec![body],
+        Form::Record(_, fields) => fields.iter().map(|(_, value)| value).collect(),
+        Form::Except(function, updates) => {
+            [&**function].into_iter().chain(updates.iter().map(|(_, value)| value)).collect()
+        }
+        Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Vec::new(),
+    }
+}
+
 struct Finder<'a, 'b> {
     module: &'a Module,
     text: &'a str,
     definition: &'a str,
     actions: BTreeSet<&'a str>,
+    states: &'b States<'a>,
     found: &'b mut Vec<Mutant>,
 }
 
 impl<'a> Finder<'a, '_> {
+    fn define(&mut self, name: &'a str, body: &'a Node) {
+        // A single token or a listed set is a constant of the spec, and not what a step computes.
+        let is_constant = body.span.len() <= 1
+            || matches!(&body.form, Form::Builtin("{" | "<<", all) if all.iter().all(|it| it.span.len() == 1));
+        if !is_constant && !is_action(self.module, body, &self.actions) {
+            self.change(Piece::new(body, name, body));
+        }
+        self.visit(body);
+    }
+
     fn visit(&mut self, node: &'a Node) {
-        let parts: Vec<&Node> = match &node.form {
+        match &node.form {
             Form::Builtin(r"/\", conjuncts) => {
                 for it in conjuncts {
                     let is_list = matches!(it.form, Form::Builtin(r"/\", _));
@@ -122,45 +154,43 @@ impl<'a> Finder<'a, '_> {
                 return;
             }
             Form::Builtin(sign, operands) => self.compare(node, sign, operands),
+            Form::Call(path, _) if self.actions.contains(&*path[0]) => {
+                self.change(Piece::new(node, "", node))
+            }
             Form::Call(path, operands) => self.compare(node, &path[0], operands),
             Form::Binding(sign, binders, body) => {
                 if *sign == r"\A" && !is_action(self.module, body, &self.actions) {
                     self.add(&node.span, node.span.start..node.span.start + 1, r"\E");
                 }
                 let sets = binders.iter().filter_map(|it| it.set.as_ref());
-                sets.clone().filter(|_| *sign == r"\E").for_each(|set| self.widen(set));
-                sets.chain([&**body]).collect()
+                sets.filter(|_| *sign == r"\E").for_each(|set| self.widen(set));
             }
-            Form::Let(units, body) => {
+            Form::Let(units, _) => {
                 for unit in units {
                     let What::Definition(it) = &unit.what else { continue };
                     self.actions.extend(is_action(self.module, &it.body, &self.actions).then_some(&*it.name));
-                    self.visit(&it.body);
+                    self.define(&it.name, &it.body);
                 }
-                vec![body]
             }
-            Form::Record(_, fields) => fields.iter().map(|(_, value)| value).collect(),
-            Form::Except(function, updates) => {
-                [&**function].into_iter().chain(updates.iter().map(|(_, value)| value)).collect()
-            }
-            Form::Lambda(_, body) => vec![body],
-            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Vec::new(),
-        };
-        parts.into_iter().for_each(|part| self.visit(part));
+            _ => {}
+        }
+        parts(node).into_iter().for_each(|part| self.visit(part));
     }
 
-    /// Flips a comparison, or drops an assignment so that its variable still has a value. Returns the operands.
-    fn compare(&mut self, node: &Node, sign: &str, operands: &'a [Node]) -> Vec<&'a Node> {
+    /// Flips a comparison. Drops an assignment so that its variable still has a value, and changes the value that it assigns.
+    fn compare(&mut self, node: &Node, sign: &str, operands: &'a [Node]) {
         let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == sign);
         if let (Some((_, flipped)), [left, right]) = (flip, operands) {
             let (written, value) = (self.written(left.span.clone()), self.written(right.span.clone()));
             match written.strip_suffix('\'').filter(|_| ["=", r"\in"].contains(&sign)) {
                 Some(variable) if variable == value => {}
-                Some(variable) => self.add(&node.span, node.span.clone(), &format!("UNCHANGED {variable}")),
+                Some(variable) => {
+                    self.add(&node.span, node.span.clone(), &format!("UNCHANGED {variable}"));
+                    self.change(Piece::new(right, name_of(left), node));
+                }
                 None => self.add(&node.span, left.span.end..left.span.end + 1, flipped),
             }
         }
-        operands.iter().collect()
     }
 
     /// Lets an `\E` over `S \ T` or `{x \in S : P}` range over all of `S`.
@@ -180,7 +210,9 @@ impl<'a> Finder<'a, '_> {
     fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
         let (left, right) =
             (self.written(shown.start..replaced.start), self.written(replaced.end..shown.end));
-        let (before, after) = (self.written(shown.clone()), format!("{left} {by} {right}").trim().to_owned());
+        let gap = if right.starts_with([']', ')', '}', ',']) { "" } else { " " };
+        let (before, after) =
+            (self.written(shown.clone()), format!("{left} {by}{gap}{right}").trim().to_owned());
         if before == after {
             return;
         }

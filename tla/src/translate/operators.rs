@@ -17,7 +17,7 @@ impl<'a> Lowering<'a> {
     /// Translates a formula that keeps the role of the formula around it.
     pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
         let term = self.lower(node, cx)?;
-        self.unify(term.kind, Kind::BOOLEAN)?;
+        self.unify(term.kind, Kind::BOOLEAN);
         Ok(term.expr)
     }
 
@@ -33,7 +33,14 @@ impl<'a> Lowering<'a> {
             ("IF", [condition, then, otherwise]) => {
                 let condition = self.value(condition, Kind::BOOLEAN, cx)?;
                 let (then, otherwise) = (self.lower(then, cx)?, self.lower(otherwise, cx)?);
-                self.unify(then.kind, otherwise.kind)?;
+                self.unify(then.kind, otherwise.kind);
+                if cx.role == Role::Value && self.level == Level::Temporal {
+                    let negation = call1(Expr::Not, condition.clone());
+                    return Ok((
+                        call2(Expr::Or, and([condition, then.expr]), and([negation, otherwise.expr])),
+                        then.kind,
+                    ));
+                }
                 Ok((if_else(condition, then.expr, otherwise.expr), then.kind))
             }
             ("CASE", _) => {
@@ -45,7 +52,7 @@ impl<'a> Lowering<'a> {
                         truth(true)
                     };
                     let term = self.lower(&arm[arm.len() - 1], cx)?;
-                    self.unify(term.kind, kind)?;
+                    self.unify(term.kind, kind);
                     arms.push((guard, term.expr));
                 }
                 arms.push((
@@ -97,7 +104,7 @@ impl<'a> Lowering<'a> {
             ("UNION", [sets]) => {
                 let ((sets, set), element) = (self.set(sets, cx)?, self.kinds.unknown());
                 let kind = self.kinds.set(element);
-                self.unify(set, kind)?;
+                self.unify(set, kind);
                 Ok((call1(Expr::BigUnion, sets), kind))
             }
             ("DOMAIN", [function]) => {
@@ -134,7 +141,7 @@ impl<'a> Lowering<'a> {
                 let mut items = Vec::new();
                 for node in operands {
                     let Term { expr, kind, level } = self.lower(node, cx)?;
-                    self.unify(kind, Kind::BOOLEAN)?;
+                    self.unify(kind, Kind::BOOLEAN);
                     let is_unnamed = has_labels
                         && level == Level::Action
                         && !is_group(&expr)
@@ -281,7 +288,7 @@ impl<'a> Lowering<'a> {
         let mut values = Vec::new();
         for (argument, parameter) in arguments.iter().zip(parameters) {
             let (value, kind) = self.call(*argument, &[], cx)?;
-            self.unify(kind, *parameter)?;
+            self.unify(kind, *parameter);
             values.push(value);
         }
         // `Assert(FALSE, …)` has no value, so it may stand for one of any kind.
@@ -290,7 +297,7 @@ impl<'a> Lowering<'a> {
         }
         // `\o` joins two sequences or two strings.
         if name == r"\o" && !self.kinds.is(key, Kind::TEXT) {
-            self.unify(key, sequence)?;
+            self.unify(key, sequence);
         }
         if name == "SelectSeq" {
             let bound = self.fresh("item");

@@ -69,7 +69,7 @@ impl<'a> Lowering<'a> {
         let is_taken_apart =
             matches!(set, Expr::Union(..) | Expr::Intersect(..) | Expr::SetMinus(..)) || has_structure(set);
         if self.purpose.is_model() && is_taken_apart {
-            add_operands(set, &mut operands);
+            add_operands(set, self.mixes_kinds, &mut operands);
         }
         operands
     }
@@ -121,7 +121,7 @@ impl<'a> Lowering<'a> {
                 call2(Expr::Le, it.clone(), *high),
             ]),
             // TLC looks into an enumerated set first, so `None \in SUBSET S \cup {None}` has a value.
-            Expr::Union(one, other) if has_structure(&one) && !has_structure(&other) => {
+            Expr::Union(one, other) if !is_filtered_at_once(&one) && is_filtered_at_once(&other) => {
                 call2(Expr::Or, self.member(it, *other), self.member(it, *one))
             }
             Expr::Union(one, other) => call2(Expr::Or, self.member(it, *one), self.member(it, *other)),
@@ -143,7 +143,7 @@ impl<'a> Lowering<'a> {
                     .into_iter()
                     .chain((1..).zip(sets).map(|(place, set)| self.member(&at(int(place)), set))))
             }
-            Expr::RecordSet(fields) => {
+            Expr::RecordSet(mut fields) => {
                 let shape = is_in(Expr::RecordSet(
                     fields.iter().map(|(name, _)| (name.clone(), Expr::Any)).collect(),
                 ));
@@ -151,11 +151,33 @@ impl<'a> Lowering<'a> {
                 let is_record = call2(Expr::Subset, call1(Expr::Domain, it.clone()), strings);
                 let is_comparable = call2(Expr::Or, is_in(self.model_values()), is_record);
                 let shape = self.shaped(shape, is_comparable, "a set of records");
+                if self.mixes_kinds {
+                    fields.sort_by_key(|(name, _)| self.ranks.get(name));
+                    return after(vec![shape], self.has_mixed_fields(it, fields));
+                }
                 let field = |(name, set)| self.member(&at(Expr::Lit(Value::Str(name))), set);
                 and([shape].into_iter().chain(fields.into_iter().map(field)))
             }
             other => is_in(other),
         }
+    }
+
+    /// TLC tests a record of the right size field by field, and stops at the first that does not fit. Only the fields up to that one can
+    /// have a value of the wrong kind, so a tag guards those that follow it.
+    fn has_mixed_fields(&mut self, it: &Expr, fields: Vec<(Arc<str>, Expr)>) -> Expr {
+        let names = || call1(Expr::Domain, it.clone());
+        let is_record = call1(Expr::Not, call2(Expr::In, it.clone(), self.model_values()));
+        let has_size = call2(Expr::Eq, call1(Expr::Cardinality, names()), int(fields.len() as i64));
+        let is_ordered = fields.iter().all(|(name, _)| self.ranks.get(name).is_some());
+        let test = |(name, set)| {
+            let name = Expr::Lit(Value::Str(name));
+            and([
+                call2(Expr::In, name.clone(), names()),
+                self.member(&call2(Expr::FnApp, it.clone(), name), set),
+            ])
+        };
+        let tests: Vec<_> = fields.into_iter().map(test).collect();
+        and([is_record, has_size, after(if is_ordered { Vec::new() } else { tests.clone() }, and(tests))])
     }
 
     pub(super) fn record(&mut self, is_set: bool, fields: &'a [(String, Node)], cx: Context) -> Lowered {
@@ -186,7 +208,7 @@ impl<'a> Lowering<'a> {
             }
             _ => self.kinds.function(kind, value),
         };
-        self.unify(function, needed)?;
+        self.unify(function, needed);
         Ok((key, value))
     }
 
@@ -270,20 +292,27 @@ impl<'a> Lowering<'a> {
         Ok(if sign == "filter" { (fitting, self.kinds.set(kind)) } else { (self.choice(fitting), kind) })
     }
 
-    /// Both engines choose the least of several numbers. TLC orders other values by when it first read their names.
+    /// TLC chooses the least candidate. The search knows TLC's order, and the evaluator of traces agrees with it only on numbers.
     fn choice(&mut self, fitting: Expr) -> Expr {
         let (name, element) = (self.fresh("fitting"), self.fresh("element"));
         let all = || Expr::Var(name.clone());
         let count = || call1(Expr::Cardinality, all());
         let are_numbers = call2(Expr::Subset, all(), Expr::Lit(Value::IntSet(IntDomain::Int)));
         let may_choose = if self.at.is_confirmed() { truth(true) } else { are_numbers };
-        let first = Expr::Choose(element, all().into(), truth(true).into());
+        let first = Expr::Choose(element.clone(), all().into(), truth(true).into());
         let of_several = or_fail(
             may_choose,
             first.clone(),
             &self.at.refuse("a CHOOSE among several values that are not numbers"),
         );
-        let of_some = if_else(call2(Expr::Eq, count(), int(1)), first, of_several);
+        let of_some = if self.purpose.is_model() {
+            let refusal = self
+                .at
+                .refuse("a CHOOSE among values whose order in TLC is uncertain, such as computed strings");
+            Expr::Choose(element, all().into(), or_fail(truth(false), truth(false), &refusal).into())
+        } else {
+            if_else(call2(Expr::Eq, count(), int(1)), first, of_several)
+        };
         let chosen = or_fail(
             call2(Expr::Gt, count(), int(0)),
             of_some,
@@ -346,7 +375,7 @@ impl<'a> Lowering<'a> {
                     };
                     parts = (1..=group.len()).map(part).collect();
                     let needed = self.kinds.tuple(&parts.iter().map(|(_, kind)| *kind).collect::<Vec<_>>());
-                    self.unify(kind, needed)?;
+                    self.unify(kind, needed);
                 }
                 for (name, (expr, kind)) in group.iter().zip(parts) {
                     scope = self.names.bind(
@@ -385,22 +414,28 @@ fn is_filtered_at_once(base: &Expr) -> bool {
     }
 }
 
-fn add_operands(set: &Expr, all: &mut Vec<Expr>) {
+fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
     match unguarded(set) {
         Expr::Lit(_) | Expr::Var(_) => {}
+        // TLC combines two enumerated sets at once, and so compares their elements.
+        Expr::Union(..) | Expr::Intersect(..) | Expr::SetMinus(..)
+            if mixes_kinds && is_filtered_at_once(set) =>
+        {
+            all.push(set.clone())
+        }
         Expr::Union(one, other)
         | Expr::Intersect(one, other)
         | Expr::SetMinus(one, other)
         | Expr::FunctionSet(one, other)
         | Expr::SetRange(one, other) => {
-            add_operands(one, all);
-            add_operands(other, all);
+            add_operands(one, mixes_kinds, all);
+            add_operands(other, mixes_kinds, all);
         }
-        Expr::SeqSet(base) | Expr::Powerset(base) => add_operands(base, all),
-        Expr::TLCEval(base) if has_structure(base) => add_operands(base, all),
-        Expr::SetFilter(_, base, _) if !is_filtered_at_once(base) => add_operands(base, all),
-        Expr::Cartesian(sets) => sets.iter().for_each(|it| add_operands(it, all)),
-        Expr::RecordSet(fields) => fields.iter().for_each(|(_, it)| add_operands(it, all)),
+        Expr::SeqSet(base) | Expr::Powerset(base) => add_operands(base, mixes_kinds, all),
+        Expr::TLCEval(base) if has_structure(base) => add_operands(base, mixes_kinds, all),
+        Expr::SetFilter(_, base, _) if !is_filtered_at_once(base) => add_operands(base, mixes_kinds, all),
+        Expr::Cartesian(sets) => sets.iter().for_each(|it| add_operands(it, mixes_kinds, all)),
+        Expr::RecordSet(fields) => fields.iter().for_each(|(_, it)| add_operands(it, mixes_kinds, all)),
         other => all.push(other.clone()),
     }
 }

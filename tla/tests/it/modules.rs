@@ -56,6 +56,8 @@ fn verdicts_are_those_of_tlc() {
         ("Clock", Some("initial"), "Quiet"),
         ("Clock", Some("no_ring"), "Rings"),
         ("Clock", Some("bounded"), "3 states"),
+        ("Choices", None, "0 states"),
+        ("Mixed", None, "41 states"),
         ("Multisets", None, "0 states"),
         ("Tokens", Some("symmetry"), "9 states"),
         ("Tokens", Some("view"), "9 states"),
@@ -75,11 +77,11 @@ fn verdicts_are_those_of_tlc() {
 fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     for (line, construct) in [
         ("Inv == 2147483647 + x > 0", "overflow"),
-        (r#"Inv == x # "none""#, "a string and a number"),
-        ("Inv == x \\notin {1, {2}}", "a set and a number"),
-        ("Inv == [a |-> x] # [a |-> TRUE]", "a Boolean"),
+        (r#"Inv == x # "none""#, "kinds differ"),
+        ("Inv == x \\notin {1, {2}}", "kinds differ"),
+        ("Inv == [a |-> x] # [a |-> TRUE]", "kinds differ"),
         ("Inv == x^x = 1", "0^0"),
-        (r#"Inv == (CHOOSE s \in {"b", "a"} : TRUE) = "a""#, "CHOOSE among several"),
+        (r#"Inv == (CHOOSE s \in {"b" \o "c", "a"} : TRUE) = "a""#, "CHOOSE among values"),
         ("Inv == \\A k \\in Nat : k < 200", "infinitely many"),
         ("Inv == \\E f \\in [1..20 -> 1..3] : TRUE", "more than 200000"),
         ("Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>", "cannot evaluate"),
@@ -108,6 +110,34 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         "not constant",
     );
     is_refused("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2), "shape");
+}
+
+#[test]
+fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
+    for formula in [
+        r#"x \notin {"a"}"#,
+        r#""a" \notin Nat"#,
+        r#""a" \notin 1..2"#,
+        r#""a" \notin DOMAIN <<x>>"#,
+        r"x \notin [{1} -> {1}]",
+        r"x \notin {1} \X {1}",
+        r#"~({x} \subseteq {"a"})"#,
+        r#"x \in {x} \cup {"a"}"#,
+        r#"{x} \cap {"a"} = {}"#,
+        r#"{x} \ {"a"} # {}"#,
+        r#"{<<1, "a">>[k] : k \in 1..2} # {}"#,
+        r#"(1 :> 1 @@ "a" :> 2)["a"] = 2"#,
+        r#"[to |-> 1, tag |-> "a"] # [to |-> TRUE, tag |-> "b"]"#,
+        r#"[to |-> 1, tag |-> "a"] \notin [tag : {"b"}, to : BOOLEAN]"#,
+    ] {
+        is_refused(
+            &format!("Inv == {formula}"),
+            "INIT Init NEXT Next INVARIANT Inv",
+            ("M.tla", 6),
+            "kinds differ",
+        );
+    }
+    is_refused(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6), "kinds differ");
 }
 
 /// TLC stops with an error at each of these, although the part with the error does not decide the value.

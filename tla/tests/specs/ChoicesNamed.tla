@@ -1,0 +1,4 @@
+---- MODULE ChoicesNamed ----
+Red == "red"
+Colours == {"blue", Red}
+====
