@@ -10,7 +10,9 @@ fn main() {
         let folder = folder.expect("the crate's folder can be read").path();
         let is_algorithm = folder.is_dir() && !["src", "tests"].iter().any(|other| folder.ends_with(other));
         if is_algorithm {
-            files.extend(specs_in(&folder));
+            files.extend(
+                [folder.join("models"), folder].iter().filter(|it| it.is_dir()).flat_map(|it| specs_in(it)),
+            );
         }
     }
     files.sort();
@@ -19,7 +21,8 @@ fn main() {
     for file in files {
         let file = Path::new(&file);
         let name = file.strip_prefix(root).expect("it lies below the crate").display().to_string();
-        let name = name.replace('\\', "/");
+        // A file is packed under its name, which does not include the subfolder.
+        let name = name.replace('\\', "/").replace("/models/", "/");
         writeln!(list, "({name:?}, include_str!({:?})),", file.display().to_string())
             .expect("a string takes it");
     }

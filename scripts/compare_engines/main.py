@@ -50,7 +50,11 @@ def models_in(folder: Path, most_states: int) -> list[Model]:
     """Without manifests, Queue.cfg and Queue.small.cfg are models of Queue.tla."""
     if manifests := sorted(folder.rglob("manifest.json")):
         return [model for manifest in manifests for model in listed(manifest, most_states)]
-    models = [Model(cfg.with_name(cfg.name.split(".")[0] + ".tla"), cfg) for cfg in sorted(folder.rglob("*.cfg"))]
+    models = []
+    for cfg in sorted(folder.rglob("*.cfg")):
+        module = cfg.with_name(cfg.name.split(".")[0] + ".tla")
+        is_above = cfg.parent.name == "models" and not module.is_file()
+        models.append(Model(cfg.parent.with_name(module.name) if is_above else module, cfg))
     return [model for model in models if model.module.is_file()]
 
 

@@ -26,6 +26,9 @@ MCNext == \/ MCPropose \/ Finish
 MCSpec == Init /\ [][MCNext]_vars
 LiveSpec == Init /\ [][MCNext]_vars /\ WF_vars(MCNext)
 
+\* For the cfg without a name. A bounded model ends somewhere, and TLC would call that a deadlock.
+EndlessSpec == Init /\ [][MCNext \/ UNCHANGED vars]_vars
+
 AllChangesAreMade == <>(current.number = MaxNumber)
 
 \* A shard comes back to its first group with a write that another group has executed.

@@ -1,5 +1,5 @@
-//! The three kinds of check that `scripts/tlc` runs with TLC.
-use synod_tla::{Edit, Engine, Model, Reach, SpecDir, TlaError};
+//! The kinds of check that `scripts/tlc` runs with TLC.
+use synod_tla::{Edit, Engine, Model, Module, Reach, SpecDir, TlaError, Verdict};
 
 #[derive(Clone, Copy)]
 pub(crate) enum Check<'a> {
@@ -9,13 +9,15 @@ pub(crate) enum Check<'a> {
     Edit(&'a Model, &'a Edit),
     /// The models of this folder cover every part of its specs, except those in `unreached.toml`.
     Reach(&'a str),
+    /// The model in this folder's README holds with TLC's defaults, which include the search for deadlocks.
+    Readme(&'a str),
 }
 
 impl Check<'_> {
     pub(crate) fn folder(&self) -> &str {
         match self {
             Check::Model(model) | Check::Edit(model, _) => model.algorithm(),
-            Check::Reach(folder) => folder,
+            Check::Reach(folder) | Check::Readme(folder) => folder,
         }
     }
 
@@ -24,6 +26,7 @@ impl Check<'_> {
             Check::Model(model) => model.cfg.clone(),
             Check::Edit(model, edit) => format!("{}, if {}", model.cfg, edit.what),
             Check::Reach(folder) => format!("{folder}/unreached.toml"),
+            Check::Readme(folder) => format!("{folder}/README.md"),
         }
     }
 
@@ -38,6 +41,18 @@ impl Check<'_> {
                 [] => Ok(format!("it breaks {}", edit.properties().collect::<Vec<_>>().join(", "))),
                 holding => Err(format!("it does not break {}", holding.join(", "))),
             },
+            Check::Readme(folder) => {
+                let readme = shelf.read(&self.name())?;
+                let Some((_, module)) = readme.lines().find_map(|line| line.split_once("tlc2.TLC ")) else {
+                    return Ok(Err("it has no command for TLC".into()));
+                };
+                let tla = shelf.folder().join(folder).join(module).with_extension("tla");
+                let report = Module { cfg: tla.with_extension("cfg"), tla }.check(Some(Engine::Tlc))?;
+                match &report.outcome.verdict {
+                    Verdict::Holds => Ok(report.outcome.to_string()),
+                    Verdict::Violated(violation) => Err(format!("{module} violates {violation}")),
+                }
+            }
             Check::Reach(folder) => {
                 let reach = Reach::measure(shelf, folder)?;
                 reach

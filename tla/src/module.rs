@@ -57,7 +57,7 @@ impl Options {
 
 impl Module {
     /// Finds the cfg of a module. `cfg` is a file, or the `small` of `Queue.small.cfg`. Without it, the cfg is `Queue.cfg`, or else the
-    /// only one of the form `Queue.….cfg`.
+    /// only one of the form `Queue.….cfg`. A cfg may also be in the subfolder `models`.
     ///
     /// # Errors
     /// The module or the cfg does not exist.
@@ -67,12 +67,12 @@ impl Module {
             return Err(bad("there is no such file".into()));
         }
         let (folder, name) = (folder_of(tla), tla.file_stem().unwrap_or_default().to_string_lossy());
-        let files = fs::read_dir(folder).into_iter().flatten().flatten();
-        let mut cfgs: Vec<String> =
-            files.map(|file| file.file_name().to_string_lossy().into_owned()).collect();
-        cfgs.retain(|file| file.ends_with(".cfg"));
-        cfgs.sort();
-        let its_own: Vec<_> = cfgs.iter().filter(|file| file.starts_with(&format!("{name}."))).collect();
+        let cfgs = cfgs_in(folder);
+        let is_its_own = |file: &String| file.starts_with(&format!("{name}."));
+        let mut its_own: Vec<_> = cfgs.iter().filter(|file| is_its_own(file)).cloned().collect();
+        if its_own.is_empty() || cfg.is_some() {
+            its_own.extend(cfgs_in(&folder.join(MODELS)).into_iter().filter(is_its_own));
+        }
         let beside = |file: &str| tla.with_file_name(file);
         let candidates = match (cfg, &its_own[..]) {
             (Some(cfg), _) => vec![
@@ -85,11 +85,20 @@ impl Module {
             (None, _) => vec![tla.with_extension("cfg")],
         };
         let missing = cfg.map_or(format!("{name}.cfg"), |cfg| format!("cfg {cfg}"));
-        let remedy = match cfgs.is_empty() {
-            true => "write one with lines such as `SPECIFICATION Spec` and `INVARIANT TypeOK`".to_owned(),
-            false => format!("name one with --cfg: {}", cfgs.join(", ")),
+        let remedy = if !its_own.is_empty() {
+            format!("name one with --cfg: {}", its_own.join(", "))
+        } else if beside(&format!("MC{name}.tla")).is_file() {
+            format!("check its model, {}", beside(&format!("MC{name}.tla")).display())
+        } else if cfgs.is_empty() {
+            "write one with lines such as `SPECIFICATION Spec` and `INVARIANT TypeOK`".to_owned()
+        } else {
+            format!("name one with --cfg: {}", cfgs.join(", "))
         };
-        let cfg = candidates.into_iter().find(|path| path.is_file());
+        let cfg = candidates
+            .iter()
+            .cloned()
+            .chain(candidates.iter().cloned().map(moved))
+            .find(|path| path.is_file());
         Ok(Module {
             tla: tla.to_owned(),
             cfg: cfg.ok_or_else(|| bad(format!("there is no {missing}; {remedy}")))?,
@@ -171,6 +180,27 @@ impl Module {
         };
         fs::read(&self.cfg).map(|bytes| cfg::plain(&bytes)).map_err(bad)
     }
+}
+
+/// The subfolder for the cfgs of a spec's test models.
+pub(crate) const MODELS: &str = "models";
+
+/// Returns the path of a cfg in the subfolder [`MODELS`] if it is only there, and any other path as it is.
+pub(crate) fn moved(path: PathBuf) -> PathBuf {
+    let below = path.with_file_name(MODELS).join(path.file_name().unwrap_or_default());
+    if path.extension().is_some_and(|end| end == "cfg") && !path.exists() && below.is_file() {
+        below
+    } else {
+        path
+    }
+}
+
+fn cfgs_in(folder: &Path) -> Vec<String> {
+    let files = fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut cfgs: Vec<String> = files.map(|file| file.file_name().to_string_lossy().into_owned()).collect();
+    cfgs.retain(|file| file.ends_with(".cfg"));
+    cfgs.sort();
+    cfgs
 }
 
 /// Returns the folder that a file is in. A bare file name has an empty parent.

@@ -8,7 +8,10 @@ use std::{
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 
-use crate::{Expected, Model, Module, Options, Report, TlaError, When, cfg, checker};
+use crate::{
+    Expected, Model, Module, Options, Report, TlaError, When, cfg, checker,
+    module::{MODELS, moved},
+};
 
 /// The specs that this program was built with: the path of each file below the crate's folder, and its text.
 const PACKED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/packed.rs"));
@@ -81,7 +84,11 @@ impl SpecDir {
     pub fn copy(&self, algorithm: &str) -> Result<SpecDir, TlaError> {
         let models = self.models().iter().filter(|model| model.algorithm() == algorithm).cloned().collect();
         let (copy, path) = (SpecDir::temporary(Expected { models })?, self.folder.join(algorithm));
-        for file in fs::read_dir(&path).map_err(|source| TlaError::Files { path, source })?.flatten() {
+        let cfgs = fs::read_dir(path.join(MODELS)).into_iter().flatten().flatten();
+        let cfgs = cfgs.filter(|file| file.path().extension().is_some_and(|end| end == "cfg"));
+        for file in
+            fs::read_dir(&path).map_err(|source| TlaError::Files { path, source })?.flatten().chain(cfgs)
+        {
             let name = format!("{algorithm}/{}", file.file_name().to_string_lossy());
             if name.ends_with(".tla") || name.ends_with(".cfg") {
                 copy.write(&name, &self.read(&name)?)?;
@@ -108,12 +115,12 @@ impl SpecDir {
         Ok(SpecDir { folder, expected, _temporary: Some(temporary), is_unvetted: false })
     }
 
-    /// Returns the text of a file, such as `raft/Raft.tla`.
+    /// Returns the text of a file, such as `raft/Raft.tla`. The name `raft/MCRaft.small.cfg` also finds that file in `raft/models`.
     ///
     /// # Errors
     /// It cannot be read.
     pub fn read(&self, name: &str) -> Result<String, TlaError> {
-        let path = self.folder.join(name);
+        let path = moved(self.folder.join(name));
         fs::read_to_string(&path).map_err(|source| TlaError::Files { path, source })
     }
 
@@ -135,7 +142,7 @@ impl SpecDir {
     /// # Errors
     /// It cannot be written.
     pub fn write(&self, name: &str, text: &str) -> Result<PathBuf, TlaError> {
-        let path = self.folder.join(name);
+        let path = moved(self.folder.join(name));
         let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&path, text));
         written.map_err(|source| TlaError::Files { path: path.clone(), source })?;
         Ok(path)
@@ -175,7 +182,7 @@ impl SpecDir {
     /// Returns the files of a model.
     pub fn module(&self, model: &Model) -> Module {
         let tla = self.folder.join(model.algorithm()).join(format!("{}.tla", model.module()));
-        Module { tla, cfg: self.folder.join(format!("{}.cfg", model.cfg)) }
+        Module { tla, cfg: moved(self.folder.join(format!("{}.cfg", model.cfg))) }
     }
 
     /// Checks a model as [`Module::check_with`] does, but looks for deadlocks only if its cfg has `CHECK_DEADLOCK TRUE`.

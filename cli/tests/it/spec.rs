@@ -95,3 +95,24 @@ fn a_pluscal_algorithm_needs_a_translation_and_only_that_is_checked() {
         fails(&here, "spec A.tla", code, said);
     }
 }
+
+#[cfg(feature = "algorithms")]
+#[test]
+#[ignore = "slow"]
+fn an_algorithm_has_every_model_that_uses_its_spec() {
+    for (algorithm, own, other) in
+        [("dynamo", "MCDynamoRules.", "MCAbd"), ("2pc", "MCTwoPhase.", "MCThreePhase")]
+    {
+        let text = crate::prints(&folder("spec-of-algorithm"), &format!("spec {algorithm}"), 0);
+        assert!(text.contains(own) && !text.contains(other), "{text}");
+    }
+}
+
+#[test]
+fn a_cfg_in_the_subfolder_is_found_by_its_name_or_as_if_it_lay_beside_its_module() {
+    for cfg in ["small", "atomic-commit/MCTCommit.small.cfg", "atomic-commit/models/MCTCommit.small.cfg"] {
+        let line = format!("spec atomic-commit/MCTCommit.tla --cfg {cfg}");
+        crate::says(&crate::own("../tla"), &line, 1, "MCTCommit.small.cfg  VIOLATED: deadlock");
+    }
+    crate::fails(&crate::own("../tla/raft"), "spec Raft.tla", 2, "check its model, MCRaft.tla");
+}

@@ -63,9 +63,10 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "ENGINE", value_parser = ["tla-checker", "tlc"])]
     pub engine: Option<String>,
 
-    /// Memory limit of the built-in engine for one model, such as 512MB or 4GiB
-    #[arg(long, value_name = "B", default_value = "1GiB", value_parser = crate::args::bytes)]
-    pub memory: usize,
+    /// Memory limit of the built-in engine for one model, such as 512MB or 4GiB [default: 1GiB, but on Linux at most a
+    /// third of what the machine, the container and ulimit allow]
+    #[arg(long, value_name = "B", value_parser = crate::args::bytes)]
+    pub memory: Option<usize>,
 
     /// The slowest class of models to check: test (about a second each), ci (a minute or two), asked (longer)
     #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]

@@ -17,7 +17,7 @@ mod synchrony;
 /// An algorithm whose runs are validated against a TLA+ spec.
 pub trait Conforms: Simulated {
     /// The path of the spec below `tla/` or in the user's project, such as `raft/Raft`. Then `raft/RaftTrace.tla` with
-    /// `raft/RaftTrace.follow.cfg` validates a trace, and `raft/MCRaft.….cfg` are the spec's models.
+    /// `raft/RaftTrace.follow.cfg` validates a trace, and `raft/models/MCRaft.….cfg` are the spec's models.
     const SPEC: &'static str;
 
     /// Whether the spec has a `Crash` action. Otherwise a crash shows only as the `Restart` that follows it.

@@ -126,7 +126,7 @@ fn constants_of(shelf: &SpecDir, model: &Model, is_wanted: impl Fn(&str) -> bool
         return cfg.constants.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
     }
     let module = shelf.folder().join(model.algorithm()).join(format!("{}.tla", model.module()));
-    let prepared = prepare_from_path(&module, Some(&shelf.folder().join(&file)), &[]).expect(&file);
+    let prepared = prepare_from_path(&module, Some(&shelf.module(model).cfg), &[]).expect(&file);
     let (values, _) = prepare_spec(&prepared.spec, &prepared.domains, Some(&module), true).expect(&file);
     values.iter().map(|(name, value)| (name.to_string(), value.clone())).collect()
 }

@@ -54,7 +54,10 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
     assert_eq!(expected.len(), shelf.models().len(), "a model is listed twice");
     let mut there = BTreeSet::new();
     for algorithm in expected.iter().filter_map(|cfg| cfg.split_once('/')).map(|(folder, _)| folder) {
-        for file in fs::read_dir(shelf.folder().join(algorithm)).expect("a folder of specs can be read") {
+        let files = |below| {
+            fs::read_dir(shelf.folder().join(algorithm).join(below)).expect("a folder of specs can be read")
+        };
+        for file in files(".").chain(files("models")) {
             let name = file.expect("a folder of specs can be read").file_name();
             // Those that end in `.follow` wait for a trace, and those without a name repeat a model.
             let name = name.to_string_lossy();

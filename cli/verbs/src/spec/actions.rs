@@ -32,7 +32,7 @@ pub(super) fn told(
 ) -> Option<Vec<(String, Vec<Value>)>> {
     let shelf = shelf.copy(model.algorithm()).ok()?.unvetted();
     let modules = modules(&shelf, model)?;
-    let cfg = fs::read_to_string(shelf.folder().join(format!("{}.cfg", model.cfg))).ok()?;
+    let cfg = fs::read_to_string(shelf.module(model).cfg).ok()?;
     let definitions = Definitions::new(story);
     for (name, text) in with_history(&modules, model.module(), &cfg, &definitions)? {
         shelf.write(&format!("{}/{name}.tla", model.algorithm()), &text).ok()?;

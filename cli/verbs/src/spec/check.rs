@@ -31,7 +31,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         Err(error) => return Ok(complain(&error)),
     };
     let engine = engine(args).unwrap_or(Engine::TlaChecker);
-    let models = choose(shelf.models(), args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
+    let models = choose(&shelf, args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
     if args.mutate {
         return Ok(mutate::of_shelf(args, &shelf, &models));
     }
@@ -109,7 +109,7 @@ fn engine(args: &SpecArgs) -> Option<Engine> {
 pub(super) fn options(args: &SpecArgs) -> Options {
     Options::default()
         .engine(engine(args))
-        .memory(args.memory)
+        .memory(args.memory.unwrap_or_else(|| crate::memory::default_limit(1)))
         .progress(Duration::from_secs(5), |line| eprintln!("progress: {line}"))
 }
 
@@ -123,7 +123,8 @@ fn shelf(args: &SpecArgs) -> Result<SpecDir, TlaError> {
 }
 
 /// Returns the models that the arguments select.
-fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Vec<&'a Model>, String> {
+fn choose<'a>(shelf: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec<&'a Model>, String> {
+    let models = shelf.models();
     let up_to = match &*args.up_to {
         "ci" => When::Ci,
         "asked" => When::Asked,
@@ -160,10 +161,12 @@ fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Ve
     if models.is_empty() && args.specs.is_none() {
         return Err("this program was built without Synod's specs; name a module by its file: My.tla".into());
     }
-    // The user names a folder of specs, or an algorithm, whose runs are checked against one module.
+    // The user names a folder of specs, or an algorithm.
     let is_of = |model: &&Model| match &args.algorithm {
         Some(algorithm) if algorithms.contains(&&**algorithm) => model.algorithm() == algorithm,
-        Some(_) => module == Some((model.algorithm(), model.module().trim_start_matches("MC"))),
+        Some(_) => {
+            module.is_some_and(|(folder, spec)| model.algorithm() == folder && uses(shelf, model, spec))
+        }
         None => true,
     };
     let is_named = |model: &&Model| args.cfg.iter().any(|name| name == model.name());
@@ -191,7 +194,22 @@ fn choose<'a>(models: &'a [Model], args: &SpecArgs, engine: Engine) -> Result<Ve
         names.dedup();
         return Err(format!("no model of that name; there are: {}", names.join(", ")));
     }
+    let larger = of_algorithm.iter().filter(|model| model.when > up_to).count();
+    if args.cfg.is_empty() && !args.json && larger > 0 {
+        eprintln!(
+            "note: {larger} of {} models take longer, and are left out; --up-to asked checks them too",
+            of_algorithm.len()
+        );
+    }
     Ok(meant)
+}
+
+/// Returns whether a model extends or instantiates an algorithm's spec. One that cannot be read counts, so that its error is reported.
+fn uses(shelf: &SpecDir, model: &Model, spec: &str) -> bool {
+    // The textbook's two-phase commit is a second spec of `2pc`, which the one with crashes does not refer to.
+    let is_of_algorithm =
+        |module: &String| module == spec || (spec, &**module) == ("PresumedAbort", "TwoPhase");
+    shelf.modules(model).map_or(true, |modules| modules.keys().any(is_of_algorithm))
 }
 
 /// `paxos` and `MultiPaxos` for the algorithm `multipaxos`.

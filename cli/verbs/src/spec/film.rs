@@ -239,7 +239,7 @@ fn handled(moment: &State, before: &[State]) -> Option<Handled> {
 
 /// Returns the names of the invariants in the model's cfg, in its order.
 fn invariants(shelf: &SpecDir, model: &Model) -> Vec<String> {
-    let cfg = fs::read_to_string(shelf.folder().join(format!("{}.cfg", model.cfg))).unwrap_or_default();
+    let cfg = fs::read_to_string(shelf.module(model).cfg).unwrap_or_default();
     let (mut names, mut is_invariant) = (Vec::new(), false);
     for word in cfg.lines().filter_map(|line| line.split("\\*").next()).flat_map(str::split_whitespace) {
         match word {
