@@ -11,6 +11,8 @@ pub(crate) enum Check<'a> {
     Reach(&'a str),
     /// The model in this folder's README holds with TLC's defaults, which include the search for deadlocks.
     Readme(&'a str),
+    /// This module of `tests/specs`, which states how TLC compares values, holds under TLC itself.
+    Fixture(&'a str),
 }
 
 impl Check<'_> {
@@ -18,6 +20,7 @@ impl Check<'_> {
         match self {
             Check::Model(model) | Check::Edit(model, _) => model.algorithm(),
             Check::Reach(folder) | Check::Readme(folder) => folder,
+            Check::Fixture(_) => "tests",
         }
     }
 
@@ -27,6 +30,7 @@ impl Check<'_> {
             Check::Edit(model, edit) => format!("{}, if {}", model.cfg, edit.what),
             Check::Reach(folder) => format!("{folder}/unreached.toml"),
             Check::Readme(folder) => format!("{folder}/README.md"),
+            Check::Fixture(module) => format!("tests/specs/{module}.tla"),
         }
     }
 
@@ -46,13 +50,9 @@ impl Check<'_> {
                 let Some((_, module)) = readme.lines().find_map(|line| line.split_once("tlc2.TLC ")) else {
                     return Ok(Err("it has no command for TLC".into()));
                 };
-                let tla = shelf.folder().join(folder).join(module).with_extension("tla");
-                let report = Module { cfg: tla.with_extension("cfg"), tla }.check(Some(Engine::Tlc))?;
-                match &report.outcome.verdict {
-                    Verdict::Holds => Ok(report.outcome.to_string()),
-                    Verdict::Violated(violation) => Err(format!("{module} violates {violation}")),
-                }
+                holds(shelf, &format!("{folder}/{module}.tla"))?
             }
+            Check::Fixture(_) => holds(shelf, &self.name())?,
             Check::Reach(folder) => {
                 let reach = Reach::measure(shelf, folder)?;
                 reach
@@ -61,4 +61,14 @@ impl Check<'_> {
             }
         })
     }
+}
+
+/// Checks a module with the cfg that TLC takes by default.
+fn holds(shelf: &SpecDir, file: &str) -> Result<Result<String, String>, TlaError> {
+    let tla = shelf.folder().join(file);
+    let outcome = Module { cfg: tla.with_extension("cfg"), tla }.check(Some(Engine::Tlc))?.outcome;
+    Ok(match &outcome.verdict {
+        Verdict::Holds => Ok(outcome.to_string()),
+        Verdict::Violated(violation) => Err(format!("{file} violates {violation}")),
+    })
 }

@@ -43,6 +43,7 @@ fn run() -> Result<u8, TlaError> {
     let edits = Edit::all(&shelf)?;
     let mut all: Vec<_> = shelf.algorithms().into_iter().map(Check::Reach).collect();
     all.extend(shelf.algorithms().into_iter().map(Check::Readme));
+    all.extend(["Choices", "Mixed"].map(Check::Fixture));
     all.extend(shelf.models().iter().map(Check::Model));
     for edit in &edits {
         all.push(Check::Edit(shelf.model(&edit.model)?, edit));
@@ -94,7 +95,7 @@ fn select<'a>(
         Check::Model(model) if longest && model.when == When::Asked => true,
         Check::Model(model) | Check::Edit(model, _) => is_default && model.when == When::Ci,
         Check::Reach(_) => is_default || reach,
-        Check::Readme(_) => is_default || small,
+        Check::Readme(_) | Check::Fixture(_) => is_default || small,
     };
     let checks: Vec<_> = all.iter().copied().filter(is_asked_for).collect();
     if checks.is_empty() {

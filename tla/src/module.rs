@@ -6,7 +6,7 @@ use std::{
 };
 
 use crate::{
-    Engine, Partial, Report, Status, TlaError, Violation, cfg, checker, pluscal, report,
+    Engine, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker, pluscal, report,
     search::LIVENESS_MEMORY,
     translate::{Purpose, translate},
 };
@@ -163,6 +163,16 @@ impl Module {
     ) -> Result<Report, TlaError> {
         let (cfg, warnings) = (self.cfg_text()?, pluscal::warnings(&self.tla)?);
         let mut report = Report { checks_deadlock, ..run()? };
+        // TLC passes a model without states. The built-in engine has already refused it.
+        if report.outcome.distinct == 0
+            && report.outcome.verdict == Verdict::Holds
+            && cfg::checked(&cfg).next().is_some()
+        {
+            let why =
+                "no state satisfies the initial predicate and the constraints, so no property can be checked"
+                    .into();
+            return Err(TlaError::BadModule { path: self.tla.clone(), why });
+        }
         report.judge(&cfg);
         if report.engine == Engine::Tlc
             && let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model)

@@ -193,6 +193,7 @@ impl Search {
             self.steps += edges.len();
             if keeps_edges && self.current.is_some() {
                 self.take_memory(size_of::<Edge>() * (4 + edges.capacity()))?;
+                self.compare_successors(&edges)?;
                 self.edges.push(edges);
             }
             // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
@@ -210,6 +211,15 @@ impl Search {
             }
             (self.current, self.successor) = (Some(next), None);
         }
+    }
+
+    /// For liveness, TLC puts a state and its successors into a hash table, where any two may collide and be compared.
+    fn compare_successors(&mut self, edges: &[Edge]) -> Run<()> {
+        let states =
+            edges.iter().map(|(to, _)| *to).chain(self.current).map(|state| &self.store.states[state].0);
+        (0..self.machine.variables).try_for_each(|variable| {
+            self.machine.comparable(states.clone().map(|row| self.store.value(row[variable])))
+        })
     }
 
     /// Says why a model has no state, if `Init` is not the cause.

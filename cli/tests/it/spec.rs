@@ -1,9 +1,7 @@
 //! `synod spec`: which specs and models it takes, and how it prints a counterexample.
 use std::{fs, path::Path};
 
-use crate::{
-    copy, exits, fails, folder, has, names_in, own, prints, read_file, says, stderr, stdout, write_file,
-};
+use crate::{copy, exits, fails, folder, has, own, prints, read_file, says, stderr, stdout, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -37,9 +35,7 @@ fn an_edited_spec_is_checked_and_its_counterexample_names_the_actions() {
     let here = folder("spec-edited");
     let specs = here.join("tla/raft");
     copy(&own("../tla/raft"), &specs);
-    for name in names_in(&specs) {
-        write_file(&specs, &name, read_file(&specs, &name).replace("IsFree(s, m.from)", "TRUE"));
-    }
+    write_file(&specs, "Raft.tla", read_file(&specs, "Raft.tla").replace("IsFree(s, m.from)", "TRUE"));
     for (folder, option) in [(here.clone(), ""), (here.join("tla"), "--specs .")] {
         let output = exits(&folder, &format!("spec raft --cfg small_late_vote {option}"), 1);
         has(&stdout(&output), " HandleRequestVoteRequest(s");

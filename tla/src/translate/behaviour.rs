@@ -23,11 +23,11 @@ pub(super) fn translate(
     purpose: Purpose<'_>,
 ) -> Result<Translated, Fault> {
     let model = with_kinds(modules, root, config, purpose, false)?;
-    match config.ignored.iter().find(|(section, _)| *section == "SYMMETRY") {
+    match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
         _ if !model.mixes_kinds => Ok(model),
-        Some((_, node)) => {
-            Err(node.at.refuse("a SYMMETRY with values of mixed kinds, which TLC may fail to sort"))
-        }
+        Some((section, node)) => Err(node
+            .at
+            .refuse(format!("a {section} with values of mixed kinds, which TLC may fail to compare"))),
         // The formulas before the first conflict need guards too.
         None => with_kinds(modules, root, config, purpose, true),
     }

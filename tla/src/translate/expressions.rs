@@ -81,7 +81,6 @@ impl Parser<'_> {
         if self.depth > MAX_DEPTH {
             return Err(self.place().refuse(format!("an expression that nests more than {MAX_DEPTH} deep")));
         }
-        self.skip_label();
         let (start, mut node) = (self.next, self.prefixed(left)?);
         node.span = start..self.next;
         while let Some(right) = self.operator(BUILTIN_INFIX).or_else(|| self.operator(DEFINABLE_INFIX)) {
@@ -110,7 +109,7 @@ impl Parser<'_> {
     }
 
     /// A label such as `P0::` or `Step(i, j)::` names an expression for proofs, and does not change it.
-    fn skip_label(&mut self) {
+    fn take_label(&mut self) -> bool {
         let mut length = 1;
         if self.is_ahead(1, "(") {
             length = 2;
@@ -119,9 +118,11 @@ impl Parser<'_> {
             }
             length += usize::from(self.is_ahead(length, ")"));
         }
-        if self.peek().is_some_and(|name| name.sort == Sort::Name) && self.is_ahead(length, "::") {
+        let is_label = self.peek().is_some_and(|name| name.sort == Sort::Name) && self.is_ahead(length, "::");
+        if is_label {
             self.next += length + 1;
         }
+        is_label
     }
 
     fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, Fault> {
@@ -139,6 +140,8 @@ impl Parser<'_> {
             }
         } else if let Some(bullet) = [r"/\", r"\/"].into_iter().find(|bullet| self.is(bullet)) {
             self.bulleted(bullet)?
+        } else if left.is_none() && self.take_label() {
+            Form::Builtin("::", vec![self.expression()?])
         } else if let Some(form) = self.open_ended()? {
             form
         } else {

@@ -105,22 +105,6 @@ fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     })
 }
 
-/// Returns the operands of a formula, without the keys of an `EXCEPT` and the definitions of a `LET`.
-fn parts(node: &Node) -> Vec<&Node> {
-    match &node.form {
-        Form::Builtin(_, operands) | Form::Call(_, operands) => operands.iter().collect(),
-        Form::Binding(_, binders, body) => {
-            binders.iter().filter_map(|it| it.set.as_ref()).chain([&**body]).collect()
-        }
-        Form::Let(_, body) | Form::Lambda(_, body) => vec![body],
-        Form::Record(_, fields) => fields.iter().map(|(_, value)| value).collect(),
-        Form::Except(function, updates) => {
-            [&**function].into_iter().chain(updates.iter().map(|(_, value)| value)).collect()
-        }
-        Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Vec::new(),
-    }
-}
-
 struct Finder<'a, 'b> {
     module: &'a Module,
     text: &'a str,
@@ -174,7 +158,7 @@ impl<'a> Finder<'a, '_> {
             }
             _ => {}
         }
-        parts(node).into_iter().for_each(|part| self.visit(part));
+        node.parts().into_iter().for_each(|part| self.visit(part));
     }
 
     /// Flips a comparison. Drops an assignment so that its variable still has a value, and changes the value that it assigns.
@@ -210,9 +194,11 @@ impl<'a> Finder<'a, '_> {
     fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
         let (left, right) =
             (self.written(shown.start..replaced.start), self.written(replaced.end..shown.end));
-        let gap = if right.starts_with([']', ')', '}', ',']) { "" } else { " " };
+        let space = |is_tight: bool| if is_tight { "" } else { " " };
+        let ahead = space(left.ends_with(['(', '{', '[']) || by.is_empty());
+        let behind = space(right.starts_with([']', ')', '}', ',']));
         let (before, after) =
-            (self.written(shown.clone()), format!("{left} {by}{gap}{right}").trim().to_owned());
+            (self.written(shown.clone()), format!("{left}{ahead}{by}{behind}{right}").trim().to_owned());
         if before == after {
             return;
         }

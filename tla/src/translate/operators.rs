@@ -29,6 +29,10 @@ impl<'a> Lowering<'a> {
     pub(super) fn builtin(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Lowered {
         match (sign, operands) {
             ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.kind)),
+            ("::", [inner]) => match self.lower(inner, cx)? {
+                Term { expr, kind, level: Level::Constant | Level::State } => Ok((expr, kind)),
+                _ => Err(self.at.refuse("a label on an action or a temporal formula")),
+            },
             ("'", [inner]) => self.primed(inner, cx),
             ("IF", [condition, then, otherwise]) => {
                 let condition = self.value(condition, Kind::BOOLEAN, cx)?;

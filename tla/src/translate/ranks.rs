@@ -1,52 +1,83 @@
 //! The order of strings, field names and model values in TLC, which decides what a `CHOOSE` picks.
 //!
-//! TLC numbers each word when it first reads it, whether as a name or as a string, and compares these numbers. It reads the values of the
-//! cfg, then the root module, and then the modules that this needs.
+//! TLC numbers each word when it first meets it, and compares these numbers. It meets the values of the cfg first. Then its parser, SANY,
+//! meets all names, from the root module on. The strings come last, when SANY analyses each module after those that it imports.
 use std::{collections::HashMap, sync::Arc};
 
 use super::{
     Modules,
-    scope::{STANDARD, is_standard},
-    syntax::What,
+    syntax::{Form, Module, Node, What},
     tokens::{RESERVED, Sort},
 };
 
-/// The words besides the reserved ones that TLC may number before it reads anything.
-const BUILT_IN: &str = "TRUE FALSE BOOLEAN STRING Token foo Nat Int Naturals Integers Reals";
+/// The words besides the reserved ones that SANY numbers by itself.
+const BUILT_IN: &str = "TRUE FALSE BOOLEAN STRING Token";
 
-/// The other words of the standard modules, besides their operators and single letters. Their order depends on TLC's version.
-const IN_STANDARD_MODULES: &str = "Test CS seq Op Perm out val B1 B2 BB RSB SB Sum DSum elt set Range Biggest Combine RemoveFromDom CopiesIn";
+/// Each standard module of TLC, with the modules that it extends, those that it instantiates, and its names in their order.
+#[rustfmt::skip]
+const STANDARD: [(&str, &str, &str, &str); 6] = [
+    ("Naturals", "", "", "Nat a b n"),
+    ("Integers", "Naturals", "", "Naturals Int a"),
+    ("Sequences", "", "Naturals", "Naturals Seq S n Nat Len s t i Append e Head Tail SubSeq m SelectSeq Test F"),
+    ("FiniteSets", "", "Naturals Sequences", "Naturals Sequences IsFiniteSet S seq Seq s n Len Cardinality CS T x"),
+    ("Bags", "TLC", "Naturals", "TLC Naturals IsABag B n Nat BagToSet SetToBag S e BagIn EmptyBag B1 B2 d Sum f DSum elt BagUnion SubBag \
+        RemoveFromDom x y Combine BagSet i Biggest Range r s RSB BB SB AllBagsOfSubset BagOfAll F BagCardinality CopiesIn"),
+    ("TLC", "", "Naturals Sequences FiniteSets", "Naturals Sequences FiniteSets Print out val PrintT Assert v JavaTime n Nat TLCGet i \
+        TLCSet d e x f g Permutations S w SortSeq s Op Perm p Len j RandomElement Any ToString a b TLCEval"),
+];
 
 /// The place of each word in TLC's order, where that is certain.
 #[derive(Clone, Default)]
 pub(crate) struct Ranks(Arc<HashMap<String, Option<usize>>>);
 
+/// What the order needs of a module. Each word comes with whether its place is certain.
+#[derive(Default)]
+struct Words<'a> {
+    extended: Vec<&'a str>,
+    instantiated: Vec<&'a str>,
+    names: Vec<(&'a str, bool)>,
+    strings: Vec<(&'a str, bool)>,
+}
+
 impl Ranks {
     pub(super) fn of(modules: &Modules, root: &str, of_cfg: &[String]) -> Ranks {
-        let early = RESERVED.split(' ').chain(BUILT_IN.split(' '));
-        let mut ranks: HashMap<_, _> = early.map(|word| (word.to_owned(), None)).collect();
-        let mut add = |word: &str, is_certain: bool| {
-            // A string may equal a sign or a number, which the two parsers do not split alike, or a name of SANY's own.
-            let is_word = word.starts_with(char::is_alphanumeric) && word.contains(char::is_alphabetic);
+        let standard = STANDARD.into_iter().map(|(name, extended, instantiated, names)| {
+            let [extended, instantiated] = [extended, instantiated].map(|it| it.split_whitespace().collect());
+            (
+                name,
+                Words {
+                    extended,
+                    instantiated,
+                    names: names.split(' ').map(|it| (it, true)).collect(),
+                    strings: Vec::new(),
+                },
+            )
+        });
+        // Synod's own text of `Bags` is not the one that TLC reads.
+        let own = modules.values().filter(|it| *it.at.file != *"Bags").map(|it| (&*it.name, Words::of(it)));
+        let (all, mut analysed) = (standard.chain(own).collect(), Vec::new());
+        analysis_order(&all, root, &mut analysed);
+        let built_in = RESERVED.split(' ').chain(BUILT_IN.split(' ')).map(|word| (word, false));
+        let names =
+            reading_order(&all, root).into_iter().flat_map(|module| all[module].names.iter().copied());
+        let strings = analysed.into_iter().flat_map(|module| all[module].strings.iter().copied());
+        let up_to_root = built_in.clone().count() + of_cfg.len() + all[root].names.len();
+        let words = built_in.chain(of_cfg.iter().map(|word| (&**word, true))).chain(names).chain(strings);
+        // A skipped definition may instantiate a module, which TLC reads at some point after the root.
+        let has_unread = modules.values().any(|module| {
+            let written =
+                module.tokens.iter().filter(|it| it.sort == Sort::Sign && it.text == "INSTANCE").count();
+            written > module.units.iter().filter(|unit| matches!(unit.what, What::Instance { .. })).count()
+        });
+        let (known, mut ranks) = (if has_unread { up_to_root } else { usize::MAX }, HashMap::new());
+        for (rank, (word, is_certain)) in words.enumerate().take(known) {
             if !ranks.contains_key(word) {
-                let rank = (is_certain && is_word && !word.starts_with("N_")).then_some(ranks.len());
-                ranks.insert(word.to_owned(), rank);
-            }
-        };
-        of_cfg.iter().for_each(|word| add(word, true));
-        let mut follows_standard = false;
-        for name in reading_order(modules, root) {
-            if is_of_tlc(modules, name) {
-                follows_standard = true;
-                continue;
-            }
-            for pair in
-                modules[name].tokens.windows(2).filter(|pair| matches!(pair[1].sort, Sort::Name | Sort::Text))
-            {
-                let (before, word) = (&pair[0], &pair[1]);
-                // SANY reads the step `<1>a` of a proof as one token.
-                let may_be_step = before.text == ">" && before.bytes.end == word.bytes.start;
-                add(&word.text, !(may_be_step || follows_standard && may_be_standard(&word.text)));
+                // A string may equal a sign or a number, which the two parsers do not split alike, or the name of a node of SANY's trees.
+                let is_word = word.starts_with(char::is_alphanumeric) && word.contains(char::is_alphabetic);
+                ranks.insert(
+                    word.to_owned(),
+                    (is_certain && is_word && !word.starts_with("N_")).then_some(rank),
+                );
             }
         }
         Ranks(ranks.into())
@@ -58,45 +89,88 @@ impl Ranks {
     }
 }
 
-fn is_of_tlc(modules: &Modules, name: &str) -> bool {
-    is_standard(name) || *modules[name].at.file == *"Bags"
+impl<'a> Words<'a> {
+    fn of(module: &'a Module) -> Self {
+        let (mut words, mut strings) =
+            (Words { names: vec![(&module.name, true)], ..Words::default() }, Vec::new());
+        for unit in &module.units {
+            match &unit.what {
+                What::Extends(other) => words.extended.push(other),
+                What::Instance { module, .. } => words.instantiated.push(module),
+                _ => {}
+            }
+            strings_of_unit(&unit.what, &mut strings);
+        }
+        let mut lines = HashMap::new();
+        for (before, token) in module.tokens.iter().zip(&module.tokens[1..]) {
+            // SANY reads the step `<1>a` of a proof as one token.
+            let may_be_step = before.text == ">" && before.bytes.end == token.bytes.start;
+            match token.sort {
+                Sort::Name => words.names.push((&token.text, !may_be_step)),
+                Sort::Text => drop(lines.entry(&*token.text).or_insert(token.line)),
+                _ => {}
+            }
+        }
+        // The strings that remain occur first in a proof, or in a definition that the parser has skipped.
+        lines.retain(|text, line| !strings.contains(&(text, *line)));
+        let skipped = lines.into_keys().map(|text| (text, false));
+        words.strings = skipped.chain(strings.into_iter().map(|(text, _)| (text, true))).collect();
+        words
+    }
+
+    fn imports(&self) -> Vec<&'a str> {
+        [&self.extended[..], &self.instantiated].concat()
+    }
 }
 
-fn may_be_standard(word: &str) -> bool {
-    let operators = STANDARD.iter().flat_map(|(_, lists)| *lists).flat_map(|list| list.split([' ', '/']));
-    word.len() == 1
-        || word.contains("Bag")
-        || is_standard(word)
-        || operators.chain(IN_STANDARD_MODULES.split(' ')).any(|known| known == word)
+fn strings_of_unit<'a>(unit: &'a What, all: &mut Vec<(&'a str, usize)>) {
+    match unit {
+        What::Definition(it) => strings_of(&it.body, all),
+        What::Assumption(node) | What::Theorem(node) => strings_of(node, all),
+        What::Instance { with, .. } => with.iter().for_each(|(_, node)| strings_of(node, all)),
+        _ => {}
+    }
+}
+
+/// Adds the strings of a formula with their lines. Their order is that of the text, except that `S` comes first in `{e : x \in S}`.
+fn strings_of<'a>(node: &'a Node, all: &mut Vec<(&'a str, usize)>) {
+    let mut parts = node.parts();
+    match &node.form {
+        Form::Text(text) => all.push((text, node.at.line)),
+        Form::Let(units, _) => units.iter().for_each(|unit| strings_of_unit(&unit.what, all)),
+        Form::Builtin("WF_" | "SF_", _) => parts.reverse(),
+        Form::Except(_, updates) => {
+            parts.truncate(1);
+            parts.extend(updates.iter().flat_map(|(keys, value)| keys.iter().chain([value])));
+        }
+        _ => {}
+    }
+    parts.into_iter().for_each(|part| strings_of(part, all));
 }
 
 /// SANY searches the modules that it has read depth first for one that is missing. It reads an instance only when no `EXTENDS` is open.
-fn reading_order<'a>(modules: &'a Modules, root: &'a str) -> Vec<&'a str> {
-    let imports = |name: &str, of_instances: bool| -> Vec<&'a str> {
-        let units =
-            modules.get(name).filter(|_| !is_of_tlc(modules, name)).into_iter().flat_map(|it| &it.units);
-        let imported = units.filter_map(|unit| match &unit.what {
-            What::Extends(other) if !of_instances => Some(&**other),
-            What::Instance { module, .. } if of_instances => Some(&**module),
-            _ => None,
-        });
-        imported.collect()
-    };
+fn reading_order<'a>(all: &HashMap<&str, Words<'a>>, root: &'a str) -> Vec<&'a str> {
     let mut read = vec![root];
     loop {
         let (mut visited, mut stack) = (Vec::new(), vec![root]);
         while let Some(name) = stack.pop() {
             if read.contains(&name) && !visited.contains(&name) {
                 visited.push(name);
-                stack.extend([imports(name, false), imports(name, true)].concat().into_iter().rev());
+                stack.extend(all[name].imports().into_iter().rev());
             }
         }
-        let missing = |of_instances| {
-            visited.iter().flat_map(|name| imports(name, of_instances)).find(|name| !read.contains(name))
-        };
-        match missing(false).or_else(|| missing(true)) {
+        let extended = visited.iter().flat_map(|name| &all[name].extended);
+        let instantiated = visited.iter().flat_map(|name| &all[name].instantiated);
+        match extended.chain(instantiated).find(|name| !read.contains(name)) {
             Some(next) => read.push(next),
             None => return read,
         }
+    }
+}
+
+fn analysis_order<'a>(all: &HashMap<&str, Words<'a>>, module: &'a str, done: &mut Vec<&'a str>) {
+    if !done.contains(&module) {
+        all[module].imports().into_iter().for_each(|other| analysis_order(all, other, done));
+        done.push(module);
     }
 }

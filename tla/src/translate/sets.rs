@@ -125,6 +125,15 @@ impl<'a> Lowering<'a> {
                 call2(Expr::Or, self.member(it, *other), self.member(it, *one))
             }
             Expr::Union(one, other) => call2(Expr::Or, self.member(it, *one), self.member(it, *other)),
+            // TLC looks up each element of an enumerated set in the other set.
+            Expr::Intersect(listed, other) | Expr::Intersect(other, listed)
+                if self.mixes_kinds && is_filtered_at_once(&listed) =>
+            {
+                is_in(self.filtered(*listed, *other, true))
+            }
+            Expr::SetMinus(listed, other) if self.mixes_kinds && is_filtered_at_once(&listed) => {
+                is_in(self.filtered(*listed, *other, false))
+            }
             Expr::Intersect(one, other) => and([self.member(it, *one), self.member(it, *other)]),
             Expr::SetMinus(one, other) => {
                 and([self.member(it, *one), call1(Expr::Not, self.member(it, *other))])
@@ -160,6 +169,12 @@ impl<'a> Lowering<'a> {
             }
             other => is_in(other),
         }
+    }
+
+    fn filtered(&mut self, listed: Expr, other: Expr, keeps_members: bool) -> Expr {
+        let name = self.fresh("element");
+        let test = call2(Expr::Eq, self.member(&Expr::Var(name.clone()), other), truth(keeps_members));
+        Expr::SetFilter(name, listed.into(), test.into())
     }
 
     /// TLC tests a record of the right size field by field, and stops at the first that does not fit. Only the fields up to that one can

@@ -55,6 +55,22 @@ impl Node {
         Node { at, form, span: 0..0 }
     }
 
+    /// Returns the operands of a formula, without the keys of an `EXCEPT` and the definitions of a `LET`.
+    pub(super) fn parts(&self) -> Vec<&Node> {
+        match &self.form {
+            Form::Builtin(_, operands) | Form::Call(_, operands) => operands.iter().collect(),
+            Form::Binding(_, binders, body) => {
+                binders.iter().filter_map(|it| it.set.as_ref()).chain([&**body]).collect()
+            }
+            Form::Let(_, body) | Form::Lambda(_, body) => vec![body],
+            Form::Record(_, fields) => fields.iter().map(|(_, value)| value).collect(),
+            Form::Except(function, updates) => {
+                [&**function].into_iter().chain(updates.iter().map(|(_, value)| value)).collect()
+            }
+            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Vec::new(),
+        }
+    }
+
     /// Returns the sign and the operands of a construct of the language, within any parentheses.
     pub(super) fn as_builtin(&self) -> Option<(&'static str, &[Node])> {
         match &self.form {

@@ -80,6 +80,10 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         (r#"Inv == x # "none""#, "kinds differ"),
         ("Inv == x \\notin {1, {2}}", "kinds differ"),
         ("Inv == [a |-> x] # [a |-> TRUE]", "kinds differ"),
+        (
+            "Inv == (CHOOSE s \\in {\"p\", \"q\"} : TRUE) = \"p\"\nU == LET I == INSTANCE Bags IN 1",
+            "CHOOSE among values",
+        ),
         ("Inv == x^x = 1", "0^0"),
         (r#"Inv == (CHOOSE s \in {"b" \o "c", "a"} : TRUE) = "a""#, "CHOOSE among values"),
         ("Inv == \\A k \\in Nat : k < 200", "infinitely many"),
@@ -138,6 +142,26 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
         );
     }
     is_refused(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6), "kinds differ");
+}
+
+#[test]
+fn liveness_compares_a_state_with_its_successors() {
+    let line = r#"Spec == Init /\ [][x' = "a"]_x  P == <>(<<x>> # <<>>)"#;
+    is_refused(line, "SPECIFICATION Spec PROPERTY P", ("M.tla", 6), "kinds differ");
+}
+
+#[test]
+fn the_initial_state_selects_the_branch_of_a_temporal_if() {
+    for (first, verdict) in [(0, "2 states"), (1, "P")] {
+        let line = format!(
+            r"Spec == Init /\ [][Next]_x /\ WF_x(Next)  P == IF x = {first} THEN <>(x = 1) ELSE <>(x = 2)"
+        );
+        assert_eq!(
+            in_words(&check(&with_line(&line), "SPECIFICATION Spec PROPERTY P").expect(&line)),
+            verdict
+        );
+    }
+    is_refused("P == Soon:: <>(x = 1)", "INIT Init NEXT Next PROPERTY P", ("M.tla", 6), "a label");
 }
 
 /// TLC stops with an error at each of these, although the part with the error does not decide the value.
@@ -257,7 +281,8 @@ fn files_from_windows_are_read() {
 fn a_missing_cfg_is_told_with_those_that_are_there() {
     let said = |module: &str, cfg| Module::find(&specs().join(module), cfg).expect_err(module).to_string();
     assert!(
-        said("Clock.tla", None).contains("there is no Clock.cfg; name one with --cfg: Bit.small.cfg, Clock.")
+        said("Clock.tla", None)
+            .contains("there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.")
     );
     assert!(said("Clock.tla", Some("huge")).contains("there is no cfg huge"));
     assert!(said("Nowhere.tla", None).contains("there is no such file"));

@@ -1,5 +1,5 @@
 ---- MODULE Choices ----
-\* CHOOSE takes the least value in TLC's order, where words count from their first use.
+\* CHOOSE takes the least value in TLC's order, which has the cfg's values, then all names, and then the other strings.
 EXTENDS ChoicesNamed, Naturals
 CONSTANTS Jar, First
 
@@ -10,7 +10,10 @@ ASSUME Least(Jar) = First
 ASSUME Least({"ant", "zebra"}) = "zebra"
 ASSUME Least({"ant", "zebra", "j1"}) = "j1"
 ASSUME Least(Colours) = Red
-ASSUME Least(Colours \cup {"yak"}) = "yak"
+ASSUME Least(Colours \cup {"yak"}) = Red
+ASSUME Least(Colours \cup {"zebra"}) = "zebra"
+ASSUME Least({"c", "b", "a"}) = "a"
+ASSUME Least(UNION {{"late", it} : it \in {"soon"}}) = "soon"
 ASSUME Least({1, First}) = First
 ASSUME Least(BOOLEAN) = FALSE
 ASSUME Least({{1, 2}, {3}}) = {3}

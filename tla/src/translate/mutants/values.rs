@@ -1,7 +1,7 @@
 //! The mutants that change a value which an action assigns, directly or through a definition.
 use std::ops::Range;
 
-use super::{Finder, Form, Modules, Node, What, definitions, parts};
+use super::{Finder, Form, Modules, Node, What, definitions};
 
 /// A state is replaced by at most this many others, so that the mutants of a long PlusCal program do not grow quadratically.
 const MAX_OTHER_STATES: usize = 3;
@@ -24,6 +24,7 @@ impl<'a> Piece<'a> {
     /// Returns this value and all that become a part of it. Conditions and keys do not.
     fn all(self) -> Vec<Piece<'a>> {
         let same = |node| Piece { node, ..self.clone() };
+        let branch = |node: &'a Node| Piece { shown: node.span.start - 1..node.span.end, ..same(node) };
         // The two tokens before the value of a field are its name and `|->` or `=`.
         let field = |name: &'a str, node: &'a Node| Piece {
             node,
@@ -32,8 +33,8 @@ impl<'a> Piece<'a> {
         };
         let inner: Vec<_> = match &self.node.form {
             Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same).collect(),
-            Form::Builtin("IF", parts) => parts[1..].iter().map(same).collect(),
-            Form::Builtin("CASE", arms) => arms.chunks(2).filter_map(<[_]>::last).map(same).collect(),
+            Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
+            Form::Builtin("CASE", arms) => arms.chunks(2).filter_map(<[_]>::last).map(branch).collect(),
             Form::Let(_, body) | Form::Binding("function" | "map", _, body) => vec![same(body)],
             Form::Record(false, fields) => fields.iter().map(|(name, value)| field(name, value)).collect(),
             Form::Except(function, updates) => {
@@ -105,7 +106,7 @@ impl<'a> States<'a> {
                 self.collect(&it.body, &it.name);
             }
         }
-        parts(node).into_iter().for_each(|part| self.collect(part, ""));
+        node.parts().into_iter().for_each(|part| self.collect(part, ""));
     }
 
     fn is_state(&self, node: &Node) -> bool {
@@ -131,6 +132,10 @@ impl<'a> Finder<'a, '_> {
                 Form::Call(path, operands) => match (&*path[0], &operands[..]) {
                     ("TRUE", []) => self.add(&shown, span, "FALSE"),
                     ("FALSE", []) => self.add(&shown, span, "TRUE"),
+                    ("-.", [_]) => self.add(&shown, span.start..span.start + 1, ""),
+                    ("+", [Node { form: Form::Number(_), .. }, right]) => {
+                        self.add(&span, span.start..right.span.start, "")
+                    }
                     ("+" | "-", [left, _]) => self.stop_counting(node, left, &shown),
                     _ => {}
                 },
