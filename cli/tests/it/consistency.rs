@@ -38,7 +38,7 @@ fn what_is_not_linearizable_keeps_something_weaker() {
     let text = prints(&here, "lin stale buffers forgetful queue", 1);
     // Below each sentence are the operations that it speaks of.
     let (operations, lines): (Vec<&str>, Vec<&str>) =
-        text.lines().partition(|line| line.starts_with("  line "));
+        text.lines().filter(|line| !line.contains(" calls: ")).partition(|line| line.starts_with("  line "));
     let (weaker, lines): (Vec<&str>, Vec<&str>) = lines.into_iter().partition(|line| line.starts_with("  "));
     assert!(lines.len() == 4 && operations.len() == 8, "{text}");
     assert!(lines.iter().all(|line| line.contains("✗ not linearizable: ")), "{text}");

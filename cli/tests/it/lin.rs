@@ -27,7 +27,7 @@ fn each_file_gets_its_line_or_its_part_of_one_document() {
     assert!(lines[1].starts_with("bad.jsonl: 2 operations on register: ✗ not linearizable: "), "{text}");
     // The operations of a violation follow, as long as they are few.
     assert_eq!(
-        lines[2..],
+        lines[2..4],
         ["  line 1: client 1: write(3) → null [0, 10]", "  line 2: client 2: read → null [15, 20]"]
     );
     exits(&here, "lin good.jsonl", 0);

@@ -35,6 +35,7 @@ fn queues() {
             ("ok drain [1 2 9]", "", 1),
             ("ok dequeue 1; ok drain [1 2]", "", 1),
             ("fail drain nil", "", 3),
+            ("fail drain [1]; ok drain [2]", "", 2),
         ],
     );
 }
@@ -91,6 +92,8 @@ fn counters() {
 /// The bank test: a wrong total, an unexpected account, a nil balance and a negative one.
 #[test]
 fn banks() {
+    let flags = "--model bank --negative-balances false";
+    check("reads", "fail read nil", &[("ok read {0 -1, 1 11}", flags, 1)]);
     let overdrawn = "ok transfer {:from 0 :to 1 :amount 4}; ok read {0 -1, 1 11}";
     check(
         "bank",

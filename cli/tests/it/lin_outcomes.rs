@@ -42,7 +42,7 @@ fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
         &["put,a,ok", "get,z,ok", "put,b,odd"],
         "--outcome od=ok",
         1,
-        "`od` applies to no operation",
+        "`od` decides no operation",
     );
     // Neither word changes the verdict alone.
     check(&here, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2, "`gone`");
@@ -60,11 +60,31 @@ fn each_meaning_decides_its_rows() {
         ("output", ["put,a,applied", "put,b,applied", "get,,a"], "applied=ok"),
         ("output", ["put,a,", "get,,a", "get,,KeyError"], "KeyError=not-found"),
         ("ok,error", ["put,a,true,", "get,a,true,", "get,,false,no entry k"], "no*=not-found"),
+        ("status,reason", ["put,a,ok,", "get,a,ok,", "get,,error,gone"], "gone=not-found"),
+        ("status,error", ["put,a,ACK,E0", "put,b,ACK,E0", "get,a,ok,"], "ACK=ok --outcome E*=ok"),
         ("ok,code", ["put,a,true,200", "get,a,true,200", "get,,false,404"], "404=not-found"),
     ] {
         check(&here, columns, &rows, "", 2, "--outcome");
         check(&here, columns, &rows, &format!("--outcome {definition}"), 1, "✗");
     }
+    check(
+        &here,
+        "status,error",
+        &["put,a,FAILED,warning", "get,,ok,"],
+        "--outcome warn*=ok",
+        0,
+        "1 unknown (`FAILED`)",
+    );
+    check(
+        &here,
+        "status,error",
+        &["put,a,error,timeout", "get,a,ok,"],
+        "--outcome error=fail",
+        0,
+        "1 unknown (`timeout`)",
+    );
+    check(&here, "status", &["put,a,ACK", "get,a,ok"], "--outcome AKC=ok", 2, "`AKC` decides no operation");
+    check(&here, "status", &["put,a,ACK"], "--outcome ACK=ok --outcome ack=fail", 2, "two meanings");
     let lost = ["put,a,ACK,", "put,b,ACK,read tcp: i/o timeout", "get,a,ACK,"];
     check(
         &here,
@@ -105,7 +125,7 @@ fn a_search_ends_within_the_memory_that_the_process_may_have() {
         format!("client,op,value,start,end\n{}", enqueues.chain(dequeues).collect::<String>()),
     );
     let mut shell = synod_tests_child::Program::new("sh");
-    shell.args(["-c", "ulimit -v 900000; exec \"$0\" lin h", env!("CARGO_BIN_EXE_synod")]).current_dir(&here);
+    shell.args(["-c", "ulimit -v 400000; exec \"$0\" lin h", env!("CARGO_BIN_EXE_synod")]).current_dir(&here);
     crate::has(&stdout(&shell.output()), "try a larger --memory");
 }
 
@@ -173,9 +193,9 @@ proptest! {
     fn a_planted_fault_never_passes(
         (fault, round, later) in (0..3_usize, 1..5_u32, 1..3_u32),
         column in select(&["status", "outcome", "ok", "error", "code", "result"][..]),
-        written in word(&["ok", "ACK", "applied", "STORED", "+OK", "committed", "NoError", "✓"]),
+        written in word(&["ok", "ACK", "applied", "STORED", "+OK", "committed", "NoError", "retried after timeout", "✓"]),
         read in word(&["ok", "hit", "VALUE", "served", "SUCCESS", "S_OK"]),
-        absent in word(&["not_found", "KeyError", "ENOENT", "miss", "rpc error: code = NotFound", "unknown key"]),
+        absent in word(&["not_found", "KeyError", "ENOENT", "miss", "rpc error: code = NotFound", "unknown key", "no such key: timeout"]),
     ) {
         let words = [&*written, &read, &absent];
         let [right, wrong] = planted(fault, round + later, round).map(|calls| formats(&calls, column, words));

@@ -36,6 +36,7 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     T1 read x as [] before T0 appended 1
     T0, line 1: read x [], append x 1
     T1, line 2: read x [], append x 2
+  3 calls: 3 succeeded (`true`), 0 failed, 0 unknown
 ";
     let stale = "stale.edn: 2 transactions on 1 key: ✓ serializable; and strong-read-committed, \
                  strong-session-serializable
@@ -44,11 +45,12 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     T1 read x as [] before T0 appended 1
     T0, line 1: append x 1
     T1, line 3: read x []
+  2 calls: 2 succeeded (`:ok`), 0 failed, 0 unknown
 ";
     assert_eq!(told("lin lost.jsonl stale.edn", 1), format!("{lost}{stale}"));
     assert_eq!(
         told("lin good.jsonl", 0),
-        "good.jsonl: 1 transaction on 1 key: ✓ serializable; and strict-serializable\n"
+        "good.jsonl: 1 transaction on 1 key: ✓ serializable; and strict-serializable; 1 call: 1 succeeded (`true`), 0 failed, 0 unknown\n"
     );
     told("lin stale.edn", 0);
     told("lin stale.edn --consistency strict-serializable", 1);

@@ -38,6 +38,9 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
     if let Some(name) = keys::declared(args).contradiction() {
         return usage(format!("--key and --not-key both name `{name}`; leave one of them out"));
     }
+    if let Some(word) = outcomes::contradiction(&args.outcome) {
+        return usage(format!("--outcome gives `{word}` two meanings; leave one of them out"));
+    }
     let judged = judge(args);
     if args.json {
         println!("{:#}", json(&judged));
@@ -229,12 +232,15 @@ impl Judged {
         print!("{path}: {text}");
         // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too, and reports it.
         let _ = stdout().flush();
-        println!("{}", self.ask_for_more(args, options));
+        print!("{}", self.ask_for_more(args, options));
         if let Ok(Subject::Operations(found)) = &self.judgement {
-            found.shown.iter().for_each(|line| println!("{line}"));
+            found.shown.iter().for_each(|line| print!("\n{line}"));
         }
-        if let Some(tally) = self.tally().filter(|tally| !tally.is_empty()) {
-            println!("  {}", outcomes::text(tally));
+        // A plain pass stays at one line for each file, which scripts rely on.
+        let separator = if self.exit() == Exit::Holds && !text.contains('\n') { "; " } else { "\n  " };
+        match self.tally().filter(|tally| !tally.is_empty()) {
+            Some(tally) => println!("{separator}{}", outcomes::text(tally)),
+            None => println!(),
         }
     }
 

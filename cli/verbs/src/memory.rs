@@ -17,9 +17,11 @@ fn tightest(read: impl Fn(&Path) -> String) -> Option<u64> {
     let number = |file: &Path, label: &str| -> Option<u64> {
         read(file).lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
     };
+    // These two limits also count what the allocator and the stacks have reserved, and may count the code.
+    let for_the_heap = |limit: u64| limit.saturating_sub(256 << 20).max(limit / 8);
     let mut limits = vec![
-        number("/proc/self/limits".as_ref(), "Max address space"),
-        number("/proc/self/limits".as_ref(), "Max data size"),
+        number("/proc/self/limits".as_ref(), "Max address space").map(for_the_heap),
+        number("/proc/self/limits".as_ref(), "Max data size").map(for_the_heap),
         number("/proc/meminfo".as_ref(), "MemTotal:").map(|kib| kib << 10),
     ];
     for line in read("/proc/self/cgroup".as_ref()).lines() {
@@ -50,7 +52,7 @@ mod tests {
         let machine = ("/proc/meminfo", "MemTotal:   8 kB\nMemFree: 1 kB");
         check(&[], None);
         check(&[machine], Some(8192));
-        let process = "Max data size  unlimited  unlimited  bytes\nMax address space  900  1000  bytes";
+        let process = "Max data size  unlimited  unlimited  bytes\nMax address space  7200  8000  bytes";
         check(&[machine, ("/proc/self/limits", process)], Some(900));
         let (own, parent) =
             (("/sys/fs/cgroup/a/b/memory.max", "max"), ("/sys/fs/cgroup/a/memory.max", "700\n"));

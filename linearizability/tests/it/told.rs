@@ -73,7 +73,7 @@ fn a_drain_takes_what_it_says() {
         read(&(enqueue(1) + &enqueue(2) + &enqueue(3) + &drain))
     };
     let history = drained("[1 2 3]");
-    assert_eq!((history.data_type(), history.len()), (DataType::Queue, 6));
+    assert_eq!((history.data_type(), history.len()), (DataType::Queue, 7));
     assert!(crate::is_linearizable(&history));
     assert!(!crate::is_linearizable(&drained("[2 1 3]")), "a queue gives back what came first");
     assert!(!crate::is_linearizable(&drained("[1 1]")));

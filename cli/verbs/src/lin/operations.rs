@@ -154,7 +154,8 @@ impl Judgement {
     pub(super) fn text(&self) -> String {
         let Judgement { data_type, operations, finding, .. } = self;
         let found = match finding {
-            Judged::Nothing(why) => return format!("? not checked: {why}"),
+            Judged::Nothing(why) if *operations == 0 => return format!("? not checked: {why}"),
+            Judged::Nothing(why) => format!("? not checked: {why}"),
             Judged::Linearizability(Verdict::Linearizable { .. }, _) => "✓ linearizable".to_owned(),
             Judged::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 format!("✗ not linearizable: {violation}")
@@ -220,20 +221,25 @@ fn refuse_unfamiliar_words(
     options: &Options,
 ) -> Result<(), Refusal> {
     let words = outcomes::unfamiliar(tally);
-    let options = keys::trial(options, history.len());
+    let options = keys::trial(options, 0);
     let verdict = |history: &History| find(text, history, args, &options).0.exit();
     let passes = |definitions| {
         let other =
             History::read_with_columns(text, &reading(args).define(definitions), keys::declared(args));
         other.is_ok_and(|(other, _)| {
-            responses::nothing_to_check(&other) == responses::nothing_to_check(history)
+            // A row may have a second unfamiliar word behind the first.
+            outcomes::unfamiliar(&other.tally()).is_empty()
+                && responses::nothing_to_check(&other) == responses::nothing_to_check(history)
                 && verdict(&other) == Exit::Holds
         })
     };
-    if words.is_empty() || outcomes::always_passes(&words, passes) || verdict(history) == Exit::Violated {
+    if words.is_empty()
+        || outcomes::always_passes(&words, history.len(), passes)
+        || verdict(history) == Exit::Violated
+    {
         return Ok(());
     }
-    Err(outcomes::refusal(&words))
+    Err(outcomes::refusal(tally, &args.outcome))
 }
 
 fn remarks(history: &History, finding: &Judged, is_type_given: bool, options: &Options) -> Vec<String> {

@@ -12,14 +12,16 @@ const ENDINGS: [(Ending, &str); 3] =
     [(Ending::Succeeded, "succeeded"), (Ending::Failed, "failed"), (Ending::Unknown, "unknown")];
 /// A line of text names this many words of one ending. JSON has all.
 const SHOWN: usize = 5;
-/// The combinations of more unfamiliar words than this are not tried, because each needs a pass over the file.
-const MAX_TRIED: usize = 4;
+/// Each combination of meanings needs a pass over the file. Beyond this many words, or this many operations in all passes together, the
+/// user is asked at once.
+const MAX_WORDS: usize = 4;
+const MAX_OPERATIONS: usize = 1_000_000;
 
 fn total(words: &[&Count]) -> usize {
     words.iter().map(|count| count.operations).sum()
 }
 
-/// Returns the line below a verdict, such as "3 calls: 2 succeeded (`ok`), 0 failed, 1 unknown (`timeout`)".
+/// Returns the end of a verdict, such as "3 calls: 2 succeeded (`ok`), 0 failed, 1 unknown (`timeout`)".
 pub(super) fn text(tally: &Tally) -> String {
     let parts = ENDINGS.map(|(ending, name)| {
         let words = tally.words(ending);
@@ -61,7 +63,14 @@ pub(super) fn unused(tally: &Tally, definitions: &[Definition]) -> Vec<String> {
     let is_used =
         |known: &Definition| words.iter().any(|count| !is_fixed(&count.word) && known.matches(&count.word));
     let unused = definitions.iter().filter(|known| known.word != "*" && !is_used(known));
-    unused.map(|known| format!("--outcome {} applies to no operation", quoted(&known.word))).collect()
+    unused
+        .map(|known| {
+            format!(
+                "--outcome {} decides no operation; it must match a whole status or error",
+                quoted(&known.word)
+            )
+        })
+        .collect()
 }
 
 pub(super) fn unfamiliar(tally: &Tally) -> Vec<&Count> {
@@ -69,7 +78,11 @@ pub(super) fn unfamiliar(tally: &Tally) -> Vec<&Count> {
 }
 
 /// Returns whether the history is known to pass under every meaning of these words.
-pub(super) fn always_passes(words: &[&Count], passes: impl Fn(Vec<Definition>) -> bool) -> bool {
+pub(super) fn always_passes(
+    words: &[&Count],
+    operations: usize,
+    passes: impl Fn(Vec<Definition>) -> bool,
+) -> bool {
     const MEANINGS: [Meaning; 3] = [Meaning::Ok, Meaning::Fail, Meaning::NotFound];
     let combination = |mut number: usize| {
         let define = |count: &&Count| {
@@ -79,18 +92,31 @@ pub(super) fn always_passes(words: &[&Count], passes: impl Fn(Vec<Definition>) -
         };
         words.iter().map(define).collect()
     };
-    words.len() <= MAX_TRIED && (0..MEANINGS.len().pow(words.len() as u32)).map(combination).all(passes)
+    let combinations = MEANINGS.len().saturating_pow(words.len() as u32);
+    words.len() <= MAX_WORDS
+        && combinations * operations <= MAX_OPERATIONS
+        && (0..combinations).map(combination).all(passes)
 }
 
-/// Asks for the meanings of these words.
-pub(super) fn refusal(words: &[&Count]) -> Refusal {
+/// Returns a word that the user has given two meanings.
+pub(super) fn contradiction(definitions: &[Definition]) -> Option<&str> {
+    let differ = |one: &Definition, other: &Definition| {
+        one.word.eq_ignore_ascii_case(&other.word) && one.meaning != other.meaning
+    };
+    definitions.iter().find(|one| definitions.iter().any(|other| differ(one, other))).map(|one| &*one.word)
+}
+
+/// Asks for the meanings of the unfamiliar words.
+pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
+    let words = &unfamiliar(tally);
+    let unused: String = unused(tally, definitions).iter().flat_map(|note| ["\n  ", note]).collect();
     let describe = |count: &Count| {
         let operations = styles::count(count.operations as u64, "operation");
         format!("{} ({operations}, first in line {})", quoted(&count.word), count.first_line)
     };
     let example = argument(&[&format!("{}=MEANING", shortened(&words[0].word, "*"))]);
     Refusal::Ambiguous(format!(
-        "the verdict may depend on the meaning of {}\n  \
+        "the verdict may depend on the meaning of {}{unused}\n  \
          state it with --outcome {example}, once for each word; a `*` in the word stands for any text. MEANING is one of\n    \
          ok         the operation succeeded\n    \
          fail       it certainly had no effect\n    \

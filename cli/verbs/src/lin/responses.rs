@@ -21,7 +21,7 @@ pub(super) fn nothing_to_check(history: &History) -> Option<&'static str> {
     let mut keys = HashSet::new();
     let are_all_first = history.is_start_inferred() && observations.all(|read| keys.insert(read.key));
     are_all_first.then_some(
-        "no response could have been wrong, because each object is read once and its initial value is unknown; pass --initial",
+        "no response could have been wrong, because each object is read once and its initial value is unknown; pass --model and --initial",
     )
 }
 

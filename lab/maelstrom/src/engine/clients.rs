@@ -232,8 +232,13 @@ impl Engine<'_> {
                 self.gave_up(index);
             }
             Some(Waiting::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
+                let held = if self.processes[index].held.is_empty() {
+                    ""
+                } else {
+                    "; other messages wait until then"
+                };
                 let why = format!(
-                    "did not answer `{kind}` within {SETUP_TIMEOUT:?} (reply with `{kind}_ok` and `in_reply_to`, end the line, and flush stdout)"
+                    "did not answer `{kind}` within {SETUP_TIMEOUT:?} (reply with `{kind}_ok` and `in_reply_to`, end the line, and flush stdout{held})"
                 );
                 return Err(self.broken(index, Stopped::Exited(why)));
             }

@@ -20,7 +20,8 @@ pub(super) fn taken(line: usize, response: &Edn) -> Result<Vec<Value>, HistoryEr
 }
 
 pub(super) fn unfinished(line: usize) -> HistoryError {
-    let reason = "this `drain` did not end, and may have taken any number of values; record each `dequeue`";
+    let reason = "this `drain` did not end, and may have taken any number of values; record each `dequeue`, or if its status \
+        means success, define that with `synod lin --outcome`";
     HistoryError::Log { line, reason: reason.to_owned() }
 }
 
@@ -29,7 +30,9 @@ pub(super) fn taken_by(line: usize, drain: &Operation) -> Result<Vec<Value>, His
     match &drain.returned.as_ref().ok_or_else(|| unfinished(line))?.output {
         Output::Array(values) => Ok(values.clone()),
         Output::Value(cell) => {
+            // Python writes the strings of a list in single quotes.
             let text = cell.characters();
+            let text = if text.starts_with("['") { text.replace('\'', "\"") } else { text };
             taken(line, &Reader::new(&text).moved_to(&text, line).next_form()?.unwrap_or(Edn::Nil))
         }
         Output::Null | Output::Bool(_) => Ok(Vec::new()),

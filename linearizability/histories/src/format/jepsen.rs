@@ -23,7 +23,7 @@ use crate::{
 };
 
 pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Result<History, HistoryError> {
-    let survey = Survey::of(text)?;
+    let survey = Survey::of(text, builder.chosen)?;
     let mut builder = survey.start(builder, format)?;
     let is_versioned = survey.shape == Shape::Versioned;
     let judges_versions = is_versioned && !builder.chosen.is_some_and(DataType::is_register);
@@ -271,6 +271,10 @@ impl Reader {
             .filter(|ended| ended.kind != Happened::Info)
             .ok_or_else(|| drain::unfinished(called.line))?;
         if ended.kind == Happened::Fail {
+            let is_value = |form: &Edn| matches!(form, Edn::Scalar(_));
+            if self.parts(ended).1.elements().and_then(<[_]>::first).is_some_and(is_value) {
+                return Err(drain::unfinished(called.line));
+            }
             return Ok(End::DidNotTakePlace { key: None, op: Some(Op::Deq) });
         }
         let (key, taken) = self.parts(ended);

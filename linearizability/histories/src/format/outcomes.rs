@@ -92,34 +92,23 @@ impl Glossary {
 }
 
 /// The words for a request whose response was lost.
-const LOST: [&str; 12] = [
-    "timeout",
-    "timedout",
-    "deadlineexceeded",
-    "unavailable",
-    "indeterminate",
-    "connectionreset",
-    "connreset",
-    "connectionrefused",
-    "connrefused",
-    "connectionlost",
-    "connectionclosed",
-    "brokenpipe",
-];
+const LOST: &str = "timeout timedout etimedout deadlineexceeded unavailable indeterminate unknown info maybe eof brokenpipe epipe \
+    connectionreset econnreset connectionrefused econnrefused connectionlost connectionclosed connectionaborted";
 
-/// Returns whether a status says that the outcome is unknown, and nothing else.
-pub(super) fn is_indefinite(status: &str) -> bool {
-    let word = letters(status);
-    let word =
-        ["error", "err", "request", "context"].iter().find_map(|it| word.strip_prefix(it)).unwrap_or(&word);
-    let word = ["error", "exception"].iter().find_map(|it| word.strip_suffix(it)).unwrap_or(word);
-    LOST.contains(&word) || ["unknown", "info", "maybe"].contains(&word)
-}
+/// The words that network libraries put around those.
+const AROUND: &str = "error err errno exception request context client socket service rpc code desc dial read write connect connection tcp \
+    io bypeer unexpected etcdserver";
 
-/// Like [`is_indefinite`], for an error message, which may have other words around the cause.
-pub(super) fn is_indefinite_error(message: &str) -> bool {
-    let letters = letters(message);
-    LOST.iter().any(|word| letters.contains(word)) || is_indefinite(message)
+/// Returns whether a text says that the outcome is unknown, and nothing else. Any further word might change that, as in `ok after timeout`.
+pub(super) fn is_indefinite(text: &str) -> bool {
+    let letters = letters(text).replace(char::is_numeric, "");
+    let (mut rest, mut is_lost) = (&*letters, false);
+    let known = || LOST.split(' ').chain(AROUND.split(' '));
+    while let Some(word) = known().filter(|word| rest.starts_with(word)).max_by_key(|word| word.len()) {
+        is_lost |= LOST.split(' ').any(|lost| lost == word);
+        rest = &rest[word.len()..];
+    }
+    is_lost && rest.is_empty()
 }
 
 /// Returns whether a word says only that something went wrong. Programs also write these for a timeout.
@@ -219,7 +208,15 @@ mod tests {
 
     #[test]
     fn a_status_that_only_mentions_a_timeout_is_not_one() {
-        assert!(["timeout", "TimeoutError", "ERR_TIMED_OUT", "ErrMaybe"].into_iter().all(is_indefinite));
-        assert!(!["ok after timeout", "KeyError", "unknown key", "error"].into_iter().any(is_indefinite));
+        assert!(
+            ["timeout", "TimeoutError", "ERR_TIMED_OUT", "dial tcp 10.0.0.1:80: i/o timeout"]
+                .into_iter()
+                .all(is_indefinite)
+        );
+        assert!(
+            !["ok after timeout", "KeyError: session_timeout", "unknown key", "error"]
+                .into_iter()
+                .any(is_indefinite)
+        );
     }
 }

@@ -1,11 +1,11 @@
 //! Decides how the operation in a table's row ended, and which cell says so.
 use super::{
-    columns::Column,
+    columns::{Column, letters},
     doubts::is_answered,
     fields::{self, is_error, is_failure, is_no, is_not_found},
     http::{self, Outcome},
-    outcomes::{Evidence, Glossary, is_bare_failure, is_indefinite, is_indefinite_error},
-    row::Row,
+    outcomes::{Evidence, Glossary, is_bare_failure, is_indefinite},
+    row::{Row, cell},
 };
 use crate::{Output, function::Function, hash::FastSet};
 
@@ -43,7 +43,12 @@ impl Statuses<'_> {
         // A success in one column does not cancel a failure in another.
         let (word, outcome) = defined.min_by_key(|(_, outcome)| *outcome == Outcome::Answered)?;
         if outcome != Outcome::Answered {
-            return Some((outcome, Evidence::Word(word)));
+            // Nor does a definite failure cancel a timeout.
+            let lost =
+                failures(row).find(|other| self.glossary.exact(other).is_none() && is_indefinite(other));
+            return Some(
+                lost.map_or((outcome, Evidence::Word(word)), |lost| (Outcome::Unknown, Evidence::Word(lost))),
+            );
         }
         let (outcome, evidence) = self.inferred(row, function);
         Some(match outcome {
@@ -97,22 +102,37 @@ impl Statuses<'_> {
     /// Decides a row with these words that do not say success. `refusal` is its HTTP code, if that has a definite meaning by itself.
     fn failed<'r>(
         &self,
-        row: &Row<'_>,
+        row: &'r Row<'_>,
         function: Function,
         words: &[&'r str],
         refusal: Option<&'r str>,
     ) -> (Outcome, Evidence<'r>) {
-        let is_message = |word: &str| row.get(Column::Error) == Some(word);
-        let is_lost = |word: &&str| is_indefinite(word) || is_message(word) && is_indefinite_error(word);
-        if let Some(word) = words.iter().copied().find(is_lost) {
+        let is_bare = |word: &&str| is_bare_failure(word) || *word == "1";
+        let reason = reason(row).filter(|_| words.iter().all(is_bare));
+        let specific =
+            || refusal.into_iter().chain(words.iter().copied()).chain(reason).filter(|word| !is_bare(word));
+        if let Some(word) = specific().find(|word| is_indefinite(word)) {
             return (Outcome::Unknown, Evidence::Word(word));
         }
-        let is_bare = |word: &str| is_bare_failure(word) || is_message(word) && word == "1";
-        match refusal.or(words.iter().copied().find(|word| !is_bare(word))) {
-            Some(word) => self.glossary.unfamiliar(word, function),
-            None => (Outcome::Unknown, Evidence::Word(words[0])),
-        }
+        let bare = words.iter().copied().find(is_bare).map(|word| (Outcome::Unknown, Evidence::Word(word)));
+        let meanings = specific().map(|word| self.glossary.unfamiliar(word, function)).chain(bare);
+        meanings.min_by_key(|(outcome, _)| *outcome == Outcome::Answered).expect("the row has such a word")
     }
+}
+
+/// Returns the text that explains a failure, from a column that rows of successes may use for anything.
+fn reason<'r>(row: &'r Row<'_>) -> Option<&'r str> {
+    let names = row.header.names.iter().enumerate();
+    let cells = names.filter_map(|(place, name)| Some((name, cell(&row.cells, place)?)));
+    let mut cells = cells.chain(row.others.iter().map(|(name, text)| (name, &**text)));
+    let is_reason = |name: &str| {
+        ["err", "exc", "message", "msg", "reason", "detail", "cause"].iter().any(|it| name.contains(it))
+    };
+    cells
+        .find(|(name, text)| {
+            is_reason(&letters(name)) && is_word(text) && is_error(text) && !is_bare_failure(text)
+        })
+        .map(|(_, text)| text)
 }
 
 /// Returns the cells for outcomes that do not say success.

@@ -34,7 +34,7 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    pub(super) fn of(text: &str) -> Result<Survey, HistoryError> {
+    pub(super) fn of(text: &str, chosen: Option<DataType>) -> Result<Survey, HistoryError> {
         let mut survey = Survey::default();
         // A write of a pair may be one of a value that is a pair; the call of a read, or of anything else that takes no value,
         // says which it is.
@@ -68,7 +68,7 @@ impl Survey {
                 && !survey.has_transfers();
             Ok(if is_known { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })?;
-        if !survey.has_transfers() {
+        if !survey.has_transfers() && chosen != Some(DataType::Bank) {
             survey.accounts = Accounts::default();
         }
         survey.accounts.settle();

@@ -10,10 +10,10 @@ use crate::{
     format::{
         columns::{Column, letters},
         edn::{Edn, brief},
-        fields::{is_acknowledgement, is_blank, is_error, is_lack, is_not_found},
+        fields::{is_acknowledgement, is_blank, is_error, is_lack, is_no, is_not_found},
         http::Outcome,
         jepsen::member,
-        outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite_error},
+        outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite},
     },
     function::{Arguments, Function},
     hash::FastSet,
@@ -23,6 +23,7 @@ pub(super) const NAME: &[&str] = &["Op", "op", "F", "f", "Kind", "kind", "Type",
 const VALUE: &[&str] = &["Value", "value", "Val", "val", "Output", "output", "Result", "result"];
 const VERSION: &[&str] = &["Version", "version"];
 const ERROR: &[&str] = &["Err", "err", "Error", "error"];
+const STATUS: &[&str] = &["Status", "status", "Outcome", "outcome"];
 const OK: &[&str] = &["Ok", "ok", "OK", "Success", "success", "Swapped", "swapped"];
 const FOUND: &[&str] = &["Found", "found", "Exists", "exists"];
 const LAB_ERRORS: [&str; 3] = ["ErrVersion", "ErrNoKey", "ErrMaybe"];
@@ -72,7 +73,7 @@ impl Habits {
             return Ok((key, op, Outcome::Unknown));
         }
         let mut output = Members { form: &call.output, read: Vec::new(), ..input };
-        let error = output.take(ERROR);
+        let error = output.take(ERROR).or_else(|| output.take(STATUS));
         let word = error.map(Edn::text).unwrap_or_default();
         let is_defined = builder.glossary.exact(&word).is_some();
         let is_of_lab = is_lab && !is_defined && LAB_ERRORS.contains(&&*word);
@@ -82,6 +83,7 @@ impl Habits {
         // Go writes most errors as `{}`.
         let has_error = matches!(error, Some(Edn::Map(_)))
             || is_error(&word)
+            || is_no(&word) && any(&call.output, ERROR).is_none()
             || is_lack(&word) && output.function.is_silent();
         let (outcome, mut evidence) = match (has_error || is_defined) && !is_of_lab {
             true => of_error(&word, op.function(), &builder.glossary),
@@ -115,7 +117,7 @@ fn of_error<'a>(error: &'a str, function: Function, glossary: &Glossary) -> (Out
     let outcome = match glossary.exact(error) {
         Some(meaning) => meaning.outcome(function),
         None if is_not_found(error) && function.finds_values() => Outcome::AnsweredWith(Output::Null),
-        None if is_indefinite_error(error) || is_bare_failure(error) => Outcome::Unknown,
+        None if is_indefinite(error) || is_bare_failure(error) => Outcome::Unknown,
         None => return glossary.unfamiliar(error, function),
     };
     (outcome, Evidence::Word(error))
