@@ -97,6 +97,17 @@ fn each_meaning_decides_its_rows() {
 }
 
 #[test]
+fn a_status_in_porcupines_output_needs_its_meaning() {
+    let here = folder("lin-porcupine-status");
+    let put = r#"{"ClientId":1,"Input":{"Op":"put","Key":"k","Value":"a"},"Call":1,"Output":{"Status":"ok"},"Return":2}"#;
+    let get =
+        r#"{"ClientId":1,"Input":{"Op":"get","Key":"k"},"Call":3,"Output":{"Status":"error"},"Return":4}"#;
+    write_file(&here, "h", format!("{put}\n{get}"));
+    says(&here, "lin h", 2, "--outcome error=");
+    says(&here, "lin h --outcome error=not-found", 1, "✗");
+}
+
+#[test]
 fn a_history_without_a_response_that_could_be_wrong_is_not_checked() {
     let here = folder("lin-unchecked");
     check(

@@ -10,7 +10,7 @@ use crate::{
     format::{
         columns::{Column, letters},
         edn::{Edn, brief},
-        fields::{is_acknowledgement, is_blank, is_error, is_lack, is_no, is_not_found},
+        fields::{is_acknowledgement, is_blank, is_error, is_lack, is_not_found},
         http::Outcome,
         jepsen::member,
         outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite},
@@ -80,12 +80,15 @@ impl Habits {
         if let Some(error) = error.filter(|_| !is_of_lab && !is_defined && letters(&word) == "errversion") {
             return Err(output.unjudged(error));
         }
+        // A status may be `error` or `false` for a missing key, with the details in a member that is not read.
+        let is_bare_status = any(&call.output, ERROR).is_none() && is_bare_failure(&word) && word != "0";
         // Go writes most errors as `{}`.
         let has_error = matches!(error, Some(Edn::Map(_)))
             || is_error(&word)
-            || is_no(&word) && any(&call.output, ERROR).is_none()
+            || is_bare_status
             || is_lack(&word) && output.function.is_silent();
         let (outcome, mut evidence) = match (has_error || is_defined) && !is_of_lab {
+            true if is_bare_status => builder.glossary.unfamiliar(&word, op.function()),
             true => of_error(&word, op.function(), &builder.glossary),
             false => (Outcome::Answered, Evidence::Word(&word)),
         };
