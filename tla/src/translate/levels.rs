@@ -103,7 +103,7 @@ impl Names<'_> {
             r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" if has(Level::Action) && has(Level::Temporal) => {
                 return Err(level_error(at));
             }
-            r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" | "~" | "(" | "IF" | "CASE" => {
+            r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" | "~" | "(" | "::" | "IF" | "CASE" => {
                 return Ok(joined(parts));
             }
             _ => return self.limit(at, parts, Level::Action),
