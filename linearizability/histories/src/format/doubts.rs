@@ -77,7 +77,11 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
                 || glossary.exact(word).is_some()
                 || is_unfamiliar(word))
     };
-    if rows.iter().map(|(_, cells)| cell(cells, output)).all(|word| word.is_empty() || is_status(&word)) {
+    let mut words = rows.iter().map(|(_, cells)| cell(cells, output)).filter(|word| !word.is_empty());
+    // A word such as `STORED` is a write's response, unless another word shows that the column has statuses.
+    let has_unfamiliar =
+        words.clone().any(|word| is_unfamiliar(&word) && !is_failure(&word) && !is_not_found(&word));
+    if words.all(|word| is_status(&word) || has_unfamiliar && word != "true" && is_acknowledgement(&word)) {
         columns[output] = Some(Column::Status);
     }
 }
