@@ -48,6 +48,7 @@ pub trait AsServer<S: StateMachine>:
         Request: From<S::Command>,
     >
 {
+    /// Returns the [`Server`] that this node is or wraps.
     fn server(&self) -> &Server<S>;
     /// Returns the command in a request, if it is one.
     fn command(request: &Self::Request) -> Option<&S::Command>;

@@ -15,8 +15,11 @@ use crate::{
 /// A part of a snapshot's state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Chunk {
+    /// The metadata of the whole snapshot.
     pub head: Arc<SnapshotHead>,
+    /// The position of `data` in the state, in bytes (Figure 13).
     pub offset: usize,
+    /// The state's JSON text from `offset` on. It is empty if the leader only asks how much the follower has.
     pub data: Shared<String>,
 }
 

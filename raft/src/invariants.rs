@@ -8,11 +8,17 @@ use synod_protocol::{Nodes, StateMachine, Violation};
 
 use crate::{AsServer, Index, Server};
 
+/// The names of the properties, as they appear in violations.
 pub mod name {
+    /// At most one leader is elected in a term (§5.2).
     pub const ELECTION_SAFETY: &str = "Election Safety";
+    /// A leader never overwrites or deletes entries in its log (§5.3).
     pub const LEADER_APPEND_ONLY: &str = "Leader Append-Only";
+    /// Logs that share an entry's index and term are equal up to it (§5.3).
     pub const LOG_MATCHING: &str = "Log Matching";
+    /// A committed entry is in the log of every later leader (§5.4).
     pub const LEADER_COMPLETENESS: &str = "Leader Completeness";
+    /// No two servers apply different entries at one index (§5.4.3).
     pub const STATE_MACHINE_SAFETY: &str = "State Machine Safety";
 }
 
@@ -25,6 +31,7 @@ pub const PROPERTIES: &[&str] = &[
     name::STATE_MACHINE_SAFETY,
 ];
 
+/// The result of a check: the first violation found, if any.
 pub type Checked = Result<(), Violation>;
 
 /// Checks every property that the current states can show.

@@ -63,6 +63,7 @@
 //!
 //! Witnesses, priorities in elections, and forwarding of writes. The state is held in memory.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod types;

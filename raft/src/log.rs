@@ -45,16 +45,19 @@ impl<C: Clone + PartialEq> Log<C> {
         self.base.last_log_index
     }
 
+    /// Returns the index at which the log ends. Compacted entries count, and a new log ends at 0.
     pub fn last_index(&self) -> Index {
         self.base().plus(self.entries.len())
     }
 
+    /// Returns the term and index at which the log ends, for the up-to-date check (§5.4.1).
     pub fn last(&self) -> LastLog {
         let last_log_index = self.last_index();
         let last_log_term = self.entries.last().map_or(self.base.last_log_term, |entry| entry.term);
         LastLog { last_log_term, last_log_index }
     }
 
+    /// Returns an entry, or `None` if the index is 0, compacted or past the end.
     pub fn get(&self, index: Index) -> Option<&Entry<C>> {
         self.entries.get(usize::try_from(index.0.checked_sub(self.base().next().0)?).ok()?)
     }

@@ -23,11 +23,13 @@ pub struct Members {
 const OPERATORS: usize = 16;
 
 impl Members {
+    /// Returns a configuration that is not joint. The order of the servers does not matter.
     pub fn new(voters: &[NodeId], learners: &[NodeId]) -> Members {
         let (voters, learners) = (sorted(voters.to_vec()), sorted(learners.to_vec()));
         Members { voters, outgoing: Vec::new(), learners, calls: Vec::new() }
     }
 
+    /// Returns the servers that vote, in ascending order. In a joint configuration, these are C_new.
     pub fn voters(&self) -> &[NodeId] {
         &self.voters
     }
@@ -37,10 +39,12 @@ impl Members {
         &self.outgoing
     }
 
+    /// Returns the servers that get the log and do not vote, in ascending order.
     pub fn learners(&self) -> &[NodeId] {
         &self.learners
     }
 
+    /// Returns whether this is C_old,new, which needs majorities of both the old and the new voters (§6).
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }

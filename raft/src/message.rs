@@ -13,7 +13,9 @@ use crate::{Chunk, Entry, Index, SnapshotPiece, Term};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(bound = "C: Data")]
 pub struct RaftMessage<C> {
+    /// The sender's current term, by which stale servers are detected (§5.1).
     pub term: Term,
+    /// What the sender asks or reports.
     #[message(nested)]
     pub body: Body<C>,
 }
@@ -26,12 +28,18 @@ pub enum Body<C> {
     PreVote(LastLog),
     /// The term and the campaign tie this to its request. Both can repeat after a crash or a lost disk. A late yes can then start an
     /// election, which is never unsafe.
-    PreVoteReply { granted: bool },
+    PreVoteReply {
+        /// Whether the answer is yes: voteGranted in Figure 2.
+        granted: bool,
+    },
     /// Invoked by candidates to gather votes (§5.2).
     RequestVote(LastLog),
     /// The term ties a vote to its request. RequestVote is never sent early, so it leaves only when its term is durable, and its sender
     /// does not campaign in that term again with the same disk. With another disk it may: see [`Body::RequestVoteWithDisk`].
-    RequestVoteReply { granted: bool },
+    RequestVoteReply {
+        /// Whether the answer is yes: voteGranted in Figure 2.
+        granted: bool,
+    },
     /// Invoked by the leader to replicate log entries (§5.3); also used as heartbeat (§5.2).
     AppendEntries(AppendEntries<C>),
     /// The term ties this to a leadership, and the index and the round to a request in it. Only one leadership of a term is ever heard
@@ -45,35 +53,61 @@ pub enum Body<C> {
     AppendEntriesReply {
         /// Echoes the round of the request.
         round: u64,
+        /// Whether the logs matched, and where the leader should go on.
         outcome: Outcome,
     },
     /// [`Body::PreVote`] in a later campaign of the same term: the second, the third, ….
     #[message(kind = "PreVote")]
-    PreVoteAgain { campaign: u64, last_log: LastLog },
+    PreVoteAgain {
+        /// Counts the sender's campaigns in this term.
+        campaign: u64,
+        /// The end of the candidate's log, for the up-to-date check (§5.4.1).
+        last_log: LastLog,
+    },
+    /// The answer to [`Body::PreVoteAgain`]. The term and the campaign tie it to its request, as for [`Body::PreVoteReply`].
     #[message(kind = "PreVoteReply")]
     PreVoteAgainReply {
         /// Echoes the campaign of the request.
         campaign: u64,
+        /// Whether the answer is yes: voteGranted in Figure 2.
         granted: bool,
     },
     /// A heartbeat that asks nothing about the log. A follower that has the entry `committed` may apply it.
-    Heartbeat { committed: LastLog, round: u64 },
+    Heartbeat {
+        /// The term and index of a committed entry.
+        committed: LastLog,
+        /// Counts the leader's rounds of confirming its leadership.
+        round: u64,
+    },
     /// It confirms reads and leases, and is tied to its request as a [`Body::AppendEntriesReply`] is. It may leave before its term is
     /// durable, because it only says that its sender had voted in no later term. No crash makes that false. A vote that was forgotten
     /// with a disk can elect its candidate, but then its voter is never admitted in an earlier term (`rejoin.rs`).
     ///
     /// A late one may be from a server that is down by now, so it never shows that a new voter has caught up.
-    HeartbeatReply { round: u64 },
+    HeartbeatReply {
+        /// Echoes the round of the request.
+        round: u64,
+    },
     /// A leader sends this to itself. When it arrives, the leader's log is durable up to here. It may arrive after a crash, and then its
     /// term is one that the server does not lead again.
-    Stored { index: Index },
+    Stored {
+        /// The last entry on the leader's disk.
+        index: Index,
+    },
     /// Figure 13. A chunk without data asks how much the follower has.
     InstallSnapshot(Chunk),
     /// The follower has `received` bytes of the snapshot up to `index`. `end` echoes the end of the chunk.
     ///
     /// The term, the index and `end` can repeat, and `received` may be that of a lost disk. That only costs a chunk: the follower accepts
     /// only the next bytes, and acknowledges the whole snapshot with a [`Body::AppendEntriesReply`].
-    InstallSnapshotReply { index: Index, end: usize, received: usize },
+    InstallSnapshotReply {
+        /// The last entry that the snapshot includes.
+        index: Index,
+        /// Echoes the offset at which the chunk ended.
+        end: usize,
+        /// The offset at which the leader should go on.
+        received: usize,
+    },
     /// The leader names the receiver as its successor (dissertation §3.10). It counts in its own term, however late or often it
     /// comes. That is as safe as an early timeout, because its sender uses no lease for the rest of the term.
     TimeoutNow,
@@ -81,26 +115,54 @@ pub enum Body<C> {
     #[message(kind = "RequestVote")]
     RequestVoteAsSuccessor(LastLog),
     /// A follower asks how much it has to apply before it answers this read (dissertation §6.4).
-    ReadIndex { caller: Caller, command: Shared<C> },
+    ReadIndex {
+        /// The call to answer.
+        caller: Caller,
+        /// The read-only command, which the reply brings back to the follower.
+        command: Shared<C>,
+    },
     /// The call ties this to its request. A client never uses a number twice, so the index is from after the call began, whatever the
     /// follower has forgotten since.
-    ReadIndexReply { caller: Caller, command: Shared<C>, committed: LastLog },
+    ReadIndexReply {
+        /// The call to answer.
+        caller: Caller,
+        /// The read-only command, which the reply brings back to the follower.
+        command: Shared<C>,
+        /// The read index with its term: the entry to apply before answering.
+        committed: LastLog,
+    },
     /// The sender's disk was replaced, for the `disk`th time.
-    Join { disk: u64 },
+    Join {
+        /// How often the server's disk has been replaced.
+        disk: u64,
+    },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
     ///
     /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it comes from the operator who replaces the disk. Each
     /// new disk of a server must have a higher number, because a leader takes a `Join` with a lower one for a late message.
-    Admit { disk: u64, floor: Index },
+    Admit {
+        /// How often the server's disk has been replaced.
+        disk: u64,
+        /// The entry of the admission. The admitted server votes for no log that ends before it.
+        floor: Index,
+    },
     /// The [`Body::RequestVote`] of a server whose disk was replaced `disk` times. The server may have campaigned in this term with an
     /// earlier disk and an older log, and votes for that log may still be in flight.
     #[message(kind = "RequestVote")]
-    RequestVoteWithDisk { disk: u64, last_log: LastLog, is_successor: bool },
+    RequestVoteWithDisk {
+        /// How often the server's disk has been replaced.
+        disk: u64,
+        /// The end of the candidate's log, for the up-to-date check (§5.4.1).
+        last_log: LastLog,
+        /// Whether the leader named this candidate, as in [`Body::RequestVoteAsSuccessor`].
+        is_successor: bool,
+    },
     /// The term and the disk tie this vote to its request. A [`Body::RequestVoteReply`] answers a request of disk 0.
     #[message(kind = "RequestVoteReply")]
     RequestVoteWithDiskReply {
         /// Echoes the disk of the request.
         disk: u64,
+        /// Whether the answer is yes: voteGranted in Figure 2.
         granted: bool,
     },
     /// [`Body::InstallSnapshot`] for a snapshot in pieces. It has the same replies.
@@ -152,7 +214,9 @@ impl<C> Body<C> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LastLog {
     // The derived order compares the term first: keep it first.
+    /// The term of the last entry, or 0 for a new log.
     pub last_log_term: Term,
+    /// The index of the last entry, or 0 for a new log.
     pub last_log_index: Index,
 }
 
@@ -160,10 +224,13 @@ pub struct LastLog {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: Data")]
 pub struct AppendEntries<C> {
+    /// The index of the entry just before the new ones.
     pub prev_log_index: Index,
+    /// The term of that entry. The follower refuses unless its own entry there has this term.
     pub prev_log_term: Term,
     /// Shared by the messages to all followers that lack the same entries. Empty for a heartbeat.
     pub entries: Arc<[Entry<C>]>,
+    /// The highest index that the leader knows to be committed.
     pub leader_commit: Index,
     /// Counts the leader's rounds of confirming its leadership, for reads (dissertation §6.4).
     pub round: u64,
@@ -173,7 +240,10 @@ pub struct AppendEntries<C> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
     /// The follower's log equals the leader's up to here: the last entry *that the request covered*, which need not be the follower's last.
-    Matched { index: Index },
+    Matched {
+        /// The end of the common prefix, which raises the leader's matchIndex.
+        index: Index,
+    },
     /// "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm".
     Conflict {
         /// Echoes the request's index, so that the leader recognises a late reply.

@@ -78,8 +78,11 @@ pub enum Timer {
     /// Runs for the shortest election timeout after each message from the leader. While it runs, the server does not help to depose that
     /// leader (dissertation §4.2.3, §9.6).
     LeaderContact,
+    /// The randomised election timeout (§5.2). When it fires, the server begins a campaign.
     Election,
+    /// The leader's next heartbeat is due.
     Heartbeat,
+    /// The leader checks that a quorum still answers, and steps down otherwise.
     CheckQuorum,
     /// Fires at once, to apply the next batch of committed entries.
     Apply,
@@ -256,6 +259,7 @@ impl<S: StateMachine> Node for Server<S> {
 
 /// The node's state, as tests and checkers read it.
 impl<S: StateMachine> Server<S> {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -265,26 +269,32 @@ impl<S: StateMachine> Server<S> {
         &self.members
     }
 
+    /// Returns the settings that the server was booted with. The members may have changed since.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
+    /// Returns the latest term that this server has seen (Figure 2).
     pub fn current_term(&self) -> Term {
         self.persistent.current_term
     }
 
+    /// Returns the candidate that got this server's vote in the current term, if any.
     pub fn voted_for(&self) -> Option<NodeId> {
         self.persistent.voted_for
     }
 
+    /// Returns the log, including entries that are not committed yet.
     pub fn log(&self) -> &Log<S::Command> {
         &self.persistent.log
     }
 
+    /// Returns the highest index known to be committed. It is volatile, so a restart may lower it.
     pub fn commit_index(&self) -> Index {
         self.commit_index
     }
 
+    /// Returns the highest index applied to the state machine. It never exceeds the commit index.
     pub fn last_applied(&self) -> Index {
         self.last_applied
     }
@@ -299,6 +309,7 @@ impl<S: StateMachine> Server<S> {
         &self.replicated
     }
 
+    /// Returns whether the server follows, campaigns or leads.
     pub fn role_name(&self) -> RoleName {
         match &self.role {
             Role::Follower { .. } => RoleName::Follower,
@@ -308,6 +319,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// Returns whether this server considers itself the leader. It may have been replaced without knowing it yet.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }

@@ -14,13 +14,17 @@ use crate::{Index, Log, Payload, Record, SnapshotHead, sessions::Expiry};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: Data")]
 pub struct SnapshotPiece<C> {
+    /// The metadata of the whole snapshot.
     pub head: Arc<SnapshotHead>,
     /// The weight of the pieces before this one, and the weight with this one.
     pub offset: usize,
+    /// The offset of the next piece.
     pub end: usize,
+    /// The part of the state between the two offsets.
     pub content: PieceContent<C>,
 }
 
+/// The data in a [`SnapshotPiece`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: Data")]
 pub enum PieceContent<C> {
@@ -41,6 +45,7 @@ impl<C> SnapshotPiece<C> {
         SnapshotPiece { head, offset, end: offset, content: PieceContent::Commands(Arc::default()) }
     }
 
+    /// Returns whether this piece is empty, and only asks how much the follower has.
     pub fn is_question(&self) -> bool {
         self.offset == self.end
     }

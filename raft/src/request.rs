@@ -14,7 +14,12 @@ mod format;
 #[non_exhaustive]
 pub enum Request<C> {
     /// Makes exactly these servers the members (§6). Learners get the log, and do not vote.
-    ChangeMembers { voters: Vec<NodeId>, learners: Vec<NodeId> },
+    ChangeMembers {
+        /// All servers that are to vote, including those that already do.
+        voters: Vec<NodeId>,
+        /// All servers that are to get the log without voting.
+        learners: Vec<NodeId>,
+    },
     /// Makes this voter the leader (dissertation §3.10).
     TransferLeadership(NodeId),
     /// A command of the state machine. Read-only ones are answered without the log.
@@ -33,8 +38,11 @@ impl<C> From<C> for Request<C> {
 pub enum Response<O> {
     /// The new members are committed. Removed servers may be shut down.
     MembersChanged,
+    /// The server that the request named has become the leader.
     LeadershipTransferred,
+    /// This attempt was not executed.
     Denied(Denial),
+    /// The state machine's result for a command.
     Output(O),
 }
 
@@ -42,15 +50,23 @@ pub enum Response<O> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Denial {
+    /// The new configuration would have no voter.
     NoVoters,
+    /// This server is neither a member nor a spare in the settings.
     Stranger(NodeId),
+    /// This server appears more than once among the voters and learners.
     ListedTwice(NodeId),
+    /// Another change of members or a leadership transfer is in progress. Ask again later.
     ChangeUnderWay,
+    /// This new voter did not catch up with the log in time (dissertation §4.2.1).
     NotCaughtUp(NodeId),
+    /// This server does not vote, so it cannot become the leader.
     NotAVoter(NodeId),
+    /// This successor did not take over in time.
     TransferTimedOut(NodeId),
     /// No client up to this one can open a session any more.
     SessionExpired {
+        /// Continue as a new client, with an id above this one.
         up_to: ClientId,
     },
 }

@@ -183,9 +183,13 @@ impl From<Config> for Settings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum SettingsError {
+    /// One of the settings that [`Config`] has as well is invalid.
     Config(ConfigError),
+    /// `heartbeat_interval` is zero.
     HeartbeatWithoutPause,
+    /// This node appears twice in `spares`, or also in `members`.
     SpareTwice(NodeId),
+    /// The limit with this name is 0. Use `None` for no limit.
     LimitOfZero(&'static str),
     /// The stated drift leaves a lease of this length.
     LeaseTooShort(Duration),

@@ -18,6 +18,7 @@ use crate::{
 /// The replicated state after some entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Snapshot {
+    /// Says which entries the snapshot replaces, and how to verify its state.
     pub head: Arc<SnapshotHead>,
     /// The state machine and the sessions, as JSON. Without the sessions, a call that is tried again would take effect twice.
     /// A snapshot in pieces has an empty text here, and its content is in [`Log::pieces`](crate::Log::pieces).
@@ -27,6 +28,7 @@ pub struct Snapshot {
 /// A snapshot's metadata, which is known before all data has arrived. Servers that take one at the same index have equal heads.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotHead {
+    /// The cluster's id. A server refuses the snapshots of another cluster.
     pub cluster: u64,
     /// lastIncludedIndex and lastIncludedTerm of Figure 13.
     pub last: LastLog,
@@ -66,6 +68,7 @@ impl Snapshot {
         Snapshot { head, state: Shared::new(String::new()) }
     }
 
+    /// Returns whether the content is in [`Log::pieces`](crate::Log::pieces), and not in `state`.
     pub fn is_in_pieces(&self) -> bool {
         self.state.is_empty()
     }

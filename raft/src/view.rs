@@ -9,13 +9,19 @@ use crate::{Index, Members, RoleName, Term};
 /// The view of a [`Raft`](crate::Raft): the state of Figure 2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// Whether the server follows, campaigns or leads.
     pub role: RoleName,
+    /// The latest term that the server has seen.
     pub current_term: Term,
+    /// The candidate that got its vote in that term, if any.
     pub voted_for: Option<NodeId>,
     /// The leader of the current term, as far as the server knows. It may be the server itself.
     pub leader: Option<NodeId>,
+    /// The index of the last entry, or 0 for a new log.
     pub last_log_index: Index,
+    /// The term of the last entry, or 0 for a new log.
     pub last_log_term: Term,
+    /// The highest index known to be committed.
     pub commit_index: Index,
 }
 
@@ -23,13 +29,21 @@ pub struct View {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Status {
+    /// Whether the server follows, campaigns or leads.
     pub role: RoleName,
+    /// The latest term that the server has seen.
     pub current_term: Term,
+    /// The candidate that got its vote in that term, if any.
     pub voted_for: Option<NodeId>,
+    /// The leader of the current term, as far as the server knows. It may be the server itself.
     pub leader: Option<NodeId>,
+    /// The index of the last entry, or 0 for a new log.
     pub last_log_index: Index,
+    /// The term of the last entry, or 0 for a new log.
     pub last_log_term: Term,
+    /// The highest index known to be committed.
     pub commit_index: Index,
+    /// The last entry that the snapshot includes, or `None` without a snapshot.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_index: Option<Index>,
     /// `None` as long as they are those of the settings.

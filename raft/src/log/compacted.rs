@@ -119,6 +119,7 @@ impl<C: Data> Log<C> {
 }
 
 impl<C: Clone + PartialEq> Log<C> {
+    /// Returns the latest snapshot that the server took or installed, if any (§7).
     pub fn snapshot(&self) -> Option<&Snapshot> {
         self.compacted.snapshot.as_ref()
     }
