@@ -11,7 +11,9 @@ use synod_protocol::NodeId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
     // The derived order compares the round first: keep it first.
+    /// A proposer raises this to overrule the ballots that it has seen.
     pub round: u64,
+    /// The only server that may propose in this ballot.
     pub proposer: NodeId,
 }
 

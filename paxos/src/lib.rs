@@ -64,6 +64,7 @@
 //! chosen. Also left out: an address book that changes, sessions that expire, and a leader that writes to its disk in parallel with its
 //! proposals instead of before them.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod ballot;

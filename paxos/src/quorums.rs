@@ -11,7 +11,9 @@ use synod_protocol::{NodeId, Quorum, majority};
 /// three and ask eight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct QuorumSizes {
+    /// The number of promises that a proposer needs: |Q1| in Flexible Paxos.
     pub phase_1: usize,
+    /// The number of votes that choose a value: |Q2| in Flexible Paxos.
     pub phase_2: usize,
 }
 
@@ -69,10 +71,22 @@ impl Quorums {
 /// The reason why quorums are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum QuorumError {
+    /// `members` is empty.
     NoMembers,
+    /// A node appears more than once in `members`.
     MemberTwice,
-    NoSuchQuorum { size: usize },
-    DoNotIntersect { sizes: QuorumSizes, members: usize },
+    /// A quorum would be empty, or larger than the cluster.
+    NoSuchQuorum {
+        /// The number of acceptors that was asked for.
+        size: usize,
+    },
+    /// `phase_1 + phase_2` does not exceed the number of members, so phase 1 could miss a chosen value.
+    DoNotIntersect {
+        /// The sizes that were asked for.
+        sizes: QuorumSizes,
+        /// The number of acceptors in the cluster.
+        members: usize,
+    },
 }
 
 impl fmt::Display for QuorumError {

@@ -14,6 +14,7 @@ pub struct Config {
     pub members: Vec<NodeId>,
     /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members.
     pub spares: Vec<NodeId>,
+    /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,
     /// How long a leader may be silent before another server begins a ballot, drawn at random each time. It doubles, up to eight times its
     /// length, while elections fail.
@@ -38,6 +39,7 @@ pub struct Config {
 /// For how long a server is bound to a leader, on its own clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaseConfig {
+    /// How long an acceptor refuses other proposers after it has granted a lease.
     pub length: Duration,
     /// The maximum drift between two clocks over the length of a lease.
     pub drift: Duration,
@@ -99,12 +101,19 @@ impl Config {
 /// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ConfigError {
+    /// The members and the quorum sizes do not form valid quorums.
     Quorums(QuorumError),
+    /// A node appears twice in `spares`, or also in `members`.
     SpareTwice,
+    /// `election_timeout` is an empty range, so candidates could collide forever.
     ElectionTimeoutNotRandom,
+    /// `heartbeat_interval` is not shorter than the shortest election timeout.
     HeartbeatTooSlow,
+    /// `window`, `max_slots_per_message` or `max_runs_in_flight` is 0.
     NothingMayBeSent,
+    /// `snapshot_every` is 0.
     SnapshotOfNothing,
+    /// The lease's `length` does not exceed its `drift`.
     NoLeaseIsLeft,
 }
 

@@ -13,72 +13,180 @@ use super::{RoleName, Slot};
 pub enum MultiPaxosEvent {
     /// A server begins a ballot, promises it itself, and asks for promises for the slots after `chosen`.
     #[event(action = "Prepare")]
-    Prepared { ballot: Ballot, chosen: Slot },
+    Prepared {
+        /// The candidate's ballot.
+        ballot: Ballot,
+        /// All slots up to this one are known to be chosen.
+        chosen: Slot,
+    },
     /// An acceptor promised, and reported `votes` votes.
     #[event(action = "Promise")]
-    Promised { ballot: Ballot, votes: u64 },
+    Promised {
+        /// The candidate's ballot.
+        ballot: Ballot,
+        /// How many slots it reported a vote for.
+        votes: u64,
+    },
+    /// A candidate received an acceptor's promise (phase 1b).
     #[event(action = "HandlePromise")]
-    GotPromise { ballot: Ballot, acceptor: NodeId },
+    GotPromise {
+        /// The candidate's ballot.
+        ballot: Ballot,
+        /// The sender of the promise.
+        acceptor: NodeId,
+    },
     /// A phase-1 quorum promised; slots up to `recovered` may have votes of earlier ballots, later ones have none.
     #[event(action = "BecomeLeader")]
-    BecameLeader { ballot: Ballot, recovered: Slot },
+    BecameLeader {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The last slot that may have a vote of an earlier ballot.
+        recovered: Slot,
+    },
     /// The leader proposes values for slots `first` to `last`, and votes for them itself.
     #[event(action = "Propose")]
-    Proposed { ballot: Ballot, first: Slot, last: Slot, no_ops: u64 },
+    Proposed {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The slot of the first value.
+        first: Slot,
+        /// The slot of the last value.
+        last: Slot,
+        /// How many of the values only fill holes.
+        no_ops: u64,
+    },
     /// An acceptor took part in the ballot; it voted for slots `first` to `last`, or in none (0).
     #[event(action = "Accept")]
-    Accepted { ballot: Ballot, first: Slot, last: Slot },
+    Accepted {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The slot of the first value.
+        first: Slot,
+        /// The slot of the last value.
+        last: Slot,
+    },
     /// The leader knows that all slots up to this one are chosen, and executed them.
     #[event(action = "Choose")]
-    Chose { ballot: Ballot, through: Slot },
+    Chose {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The end of the chosen prefix of the log.
+        through: Slot,
+    },
     /// A follower learned that slots are chosen, knows their values, and executes them.
     #[event(action = "Learn")]
-    Learned { ballot: Ballot, through: Slot },
+    Learned {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The end of the chosen prefix of the log.
+        through: Slot,
+    },
     /// A candidate or leader became a follower.
     #[event(action = "StepDown")]
-    SteppedDown { ballot: Ballot },
+    SteppedDown {
+        /// The ballot that it gives up.
+        ballot: Ballot,
+    },
     /// The leader was not heard for the shortest election timeout.
-    LostLeader { leader: NodeId },
+    LostLeader {
+        /// The leader that fell silent.
+        leader: NodeId,
+    },
     /// No phase-2 quorum answered the leader for the longest election timeout.
-    LostQuorum { ballot: Ballot },
+    LostQuorum {
+        /// The leader's ballot.
+        ballot: Ballot,
+    },
     /// A ballot was refused: a later one is promised, or the leader of an earlier one is still heard.
     Refused {
+        /// The ballot of the rejected request.
         ballot: Ballot,
+        /// The highest ballot that the acceptor has promised.
         promised: Ballot,
+        /// The acceptor's objection.
         #[serde(default, skip_serializing_if = "Why::is_none")]
         why: Why,
     },
     /// The candidate or leader heard that its ballot is overruled.
-    WasRefused { ballot: Ballot, promised: Ballot },
+    WasRefused {
+        /// The ballot of the rejected request.
+        ballot: Ballot,
+        /// The highest ballot that the acceptor has promised.
+        promised: Ballot,
+    },
     /// The leader sends a heartbeat, and resends proposals that seem lost.
     #[event(action = "Heartbeat")]
-    SentHeartbeat { ballot: Ballot },
+    SentHeartbeat {
+        /// The leader's ballot.
+        ballot: Ballot,
+    },
     /// The leader begins a round that confirms its ballot for reads.
     #[event(action = "StartRound")]
-    StartedRound { ballot: Ballot, round: u64 },
+    StartedRound {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// Counts the leader's broadcasts in this ballot.
+        round: u64,
+    },
+    /// The leader answered reads from its state machine, without the log.
     #[event(action = "AnswerReads")]
-    AnsweredReads { ballot: Ballot, reads: u64 },
+    AnsweredReads {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// How many reads were answered.
+        reads: u64,
+    },
     /// A client's call had been executed before (see `Replicated`), or something else waits under its number: that will be answered.
-    SawCallAgain { client: ClientId, number: u64 },
+    SawCallAgain {
+        /// The client that made the call.
+        client: ClientId,
+        /// The call's sequence number in the client's session.
+        number: u64,
+    },
     /// A server takes a snapshot of the slots up to `through`, and compacts its log.
     #[event(action = "TakeSnapshot")]
-    TookSnapshot { through: Slot, cut: Slot },
+    TookSnapshot {
+        /// The last slot that the snapshot includes.
+        through: Slot,
+        /// The last slot whose vote is dropped from the log.
+        cut: Slot,
+    },
     /// A server installs a snapshot of the slots up to `through`.
     #[event(action = "InstallSnapshot")]
-    Installed { through: Slot },
+    Installed {
+        /// The last slot that the snapshot includes.
+        through: Slot,
+    },
     /// The log changes the acceptors from this slot on.
-    Reconfigured { epoch: u64, from: Slot },
+    Reconfigured {
+        /// The number of the new configuration.
+        epoch: u64,
+        /// The first slot that the new members decide.
+        from: Slot,
+    },
     /// There is no later ballot number.
     OutOfBallots,
     /// The server ignored a message from an unknown node, or one that no correct member sends.
-    IgnoredNonsense { from: NodeId },
+    IgnoredNonsense {
+        /// The sender of the message.
+        from: NodeId,
+    },
     /// Promises reported votes after this slot, but none for the slot α before the next. No correct server can have cast those votes, so
     /// they were ignored.
-    IgnoredVotes { after: Slot },
+    IgnoredVotes {
+        /// The last slot before the gap.
+        after: Slot,
+    },
     /// A phase-2 quorum answers the leader's pings, but has long answered nothing that waits for a disk.
-    Stalled { ballot: Ballot },
+    Stalled {
+        /// The leader's ballot.
+        ballot: Ballot,
+    },
     /// More slots are chosen than one step executes. Those after `executed` follow in later steps.
-    Deferred { executed: Slot },
+    Deferred {
+        /// The last slot that was applied to the state machine.
+        executed: Slot,
+    },
 }
 
 /// Why an acceptor refused a ballot. Traces of older versions lack it.
@@ -88,6 +196,7 @@ pub enum MultiPaxosEvent {
 #[serde(transparent)]
 pub struct Why(pub Option<Objection>);
 
+/// The reason why an acceptor refused a ballot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Objection {
     /// The acceptor has promised a later ballot (§2.2).
@@ -113,7 +222,9 @@ impl Hash for Why {
 /// The part of a server's state that is shown in traces and to observers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// Whether the server follows, campaigns or leads.
     pub role: RoleName,
+    /// The highest ballot that the acceptor has promised.
     pub promised: Ballot,
     /// The leader, as far as the server knows. It may be the server itself.
     pub leader: Option<NodeId>,

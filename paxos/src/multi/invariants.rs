@@ -27,6 +27,7 @@ pub const PROPERTIES: &[&str] = &[
     name::READS_ARE_FRESH,
 ];
 
+/// The result of a check: the first violation found, if any.
 pub type Checked = Result<(), Violation>;
 
 /// Checks every property that the current states can show.
@@ -124,6 +125,7 @@ pub type Asked = ClientRequests;
 pub struct ClientRequests(BTreeSet<(ClientId, u64, u64)>);
 
 impl ClientRequests {
+    /// Records a client's request, so that a chosen value can be checked against what was asked for.
     pub fn ask<C: Data>(&mut self, caller: Caller, request: &Request<C>) {
         self.0.insert((caller.client, caller.number, digest(request)));
     }

@@ -13,7 +13,12 @@ use super::{Slot, Snapshot, Value, Vote};
 #[serde(bound = "")]
 pub enum MultiPaxosMessage<S: StateMachine> {
     /// Phase 1a, for all slots after `chosen`, which its sender knows to be chosen.
-    Prepare { ballot: Ballot, chosen: Slot },
+    Prepare {
+        /// The ballot that the sender wants to lead.
+        ballot: Ballot,
+        /// All slots up to this one are known to be chosen.
+        chosen: Slot,
+    },
     /// Phase 1b.
     Promise(Promise<S>),
     /// Phase 2a, for a run of slots; without values, a heartbeat.
@@ -21,16 +26,32 @@ pub enum MultiPaxosMessage<S: StateMachine> {
     /// Phase 2b, to the leader alone, who tells the others what is chosen.
     Accepted(Accepted),
     /// Its sender has promised `promised`, and takes no part in `ballot`.
-    Nack { ballot: Ballot, promised: Ballot },
+    Nack {
+        /// Echoes the ballot of the request.
+        ballot: Ballot,
+        /// The highest ballot that the acceptor has promised.
+        promised: Ballot,
+    },
     /// A snapshot for a follower that lacks slots which the leader's log no longer has.
-    Install { ballot: Ballot, snapshot: Arc<Snapshot<S>> },
+    Install {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The state that replaces a prefix of the log.
+        snapshot: Arc<Snapshot<S>>,
+    },
     /// The leader is alive, though its heartbeats may wait for a disk. This message waits for none, and promises nothing.
-    Ping { ballot: Ballot },
+    Ping {
+        /// The leader's ballot.
+        ballot: Ballot,
+    },
     /// The answer to a `Ping`, which waits for no disk either.
     ///
     /// A `Ping` may leave before its ballot is durable, so after a crash an old pong may count for a ballot of the same
     /// number. That only delays the leader's stepping down: a pong confirms no vote, read or lease.
-    Pong { ballot: Ballot },
+    Pong {
+        /// Echoes the ballot of the request.
+        ballot: Ballot,
+    },
 }
 
 /// An acceptor's promise for all slots.
@@ -40,6 +61,7 @@ pub enum MultiPaxosMessage<S: StateMachine> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Promise<S: StateMachine> {
+    /// Echoes the ballot of the request.
     pub ballot: Ballot,
     /// All votes for slots after the one that was asked for, or after the snapshot, if there is one.
     pub votes: Arc<[(Slot, Vote<S::Command>)]>,
@@ -48,9 +70,11 @@ pub struct Promise<S: StateMachine> {
     pub snapshot: Option<Arc<Snapshot<S>>>,
 }
 
+/// A leader's proposals for consecutive slots (phase 2a).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: synod_protocol::Data")]
 pub struct Accept<C> {
+    /// The leader's ballot.
     pub ballot: Ballot,
     /// The slot of the first value; the others follow. 0 if there are no values.
     pub first: Slot,
@@ -70,9 +94,11 @@ pub struct Accept<C> {
 /// both votes are durable when the leader counts this one. As for [`Promise`], no disk may be lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Accepted {
+    /// Echoes the ballot of the request.
     pub ballot: Ballot,
     /// The slots that it voted for: those of the request.
     pub first: Slot,
+    /// How many slots it voted for, from `first` on. 0 in the reply to a heartbeat.
     pub count: u64,
     /// Echoes the round of the request.
     pub round: u64,

@@ -66,8 +66,11 @@ pub enum Timer {
     /// Runs for the shortest election timeout after each message from the leader. While it runs, the server promises nothing to other
     /// candidates.
     LeaderContact,
+    /// The randomised election timeout. When it fires, the server begins a new ballot.
     Election,
+    /// The leader's next heartbeat is due.
     Heartbeat,
+    /// The leader checks that a quorum still answers, and steps down otherwise.
     CheckQuorum,
     /// Fires at once. It is armed, beside the others, while a follower has chosen slots left to execute.
     Execute,
@@ -222,10 +225,12 @@ impl<S: StateMachine> MultiPaxosMessage<S> {
 
 /// The node's state, as tests and checkers read it.
 impl<S: StateMachine> MultiPaxos<S> {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the highest ballot that this acceptor has promised. It votes in no lower one.
     pub fn promised(&self) -> Ballot {
         self.persistent.promised
     }
@@ -235,6 +240,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         &self.persistent
     }
 
+    /// Returns the highest slot with a vote, or the last compacted slot if the log has none.
     pub fn last_voted(&self) -> Slot {
         self.persistent.votes.keys().next_back().copied().unwrap_or(self.persistent.cut)
     }
@@ -265,6 +271,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         &self.replicated
     }
 
+    /// Returns whether the server follows, campaigns or leads.
     pub fn role_name(&self) -> RoleName {
         match &self.role {
             Role::Follower { .. } => RoleName::Follower,
@@ -273,6 +280,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
+    /// Returns whether this server considers itself the leader. It may have been replaced without knowing it yet.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }

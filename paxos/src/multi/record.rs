@@ -17,6 +17,7 @@ use super::{Schedule, Slot, Value, Vote};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Acceptor<S: StateMachine> {
+    /// The highest ballot that the acceptor has promised.
     pub promised: Ballot,
     /// The latest vote for each slot after `cut`. There may be holes.
     pub votes: BTreeMap<Slot, Vote<S::Command>>,
@@ -24,6 +25,7 @@ pub struct Acceptor<S: StateMachine> {
     pub chosen: Slot,
     /// Votes up to here are gone: the snapshot stands for them.
     pub cut: Slot,
+    /// The latest snapshot that the server took or installed, if any.
     pub snapshot: Option<Arc<Snapshot<S>>>,
 }
 
@@ -31,9 +33,11 @@ pub struct Acceptor<S: StateMachine> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Snapshot<S: StateMachine> {
+    /// The last slot that the snapshot includes.
     pub through: Slot,
     /// The acceptors of the slots after it.
     pub schedule: Schedule,
+    /// The state machine and the client sessions.
     pub image: Image<S>,
 }
 
@@ -54,28 +58,40 @@ impl<S: StateMachine> Default for Acceptor<S> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Record<S: StateMachine> {
+    /// The acceptor votes in no lower ballot from now on (phase 1b).
     Promised(Ballot),
     /// Votes for `values` in the slots from `first` on. A vote is a promise as well.
     Voted {
+        /// The leader's ballot.
         ballot: Ballot,
+        /// The slot of the first value.
         first: Slot,
+        /// One value for each consecutive slot.
         values: Arc<[Value<S::Command>]>,
+        /// All slots up to this one are known to be chosen.
         chosen: Slot,
     },
     /// Keeps this snapshot, its own or another server's, and cuts the votes up to `cut`.
     Snapshot {
+        /// The state that replaces a prefix of the log.
         snapshot: Arc<Snapshot<S>>,
+        /// The last slot whose vote is dropped from the log.
         cut: Slot,
     },
     /// As `Snapshot`, for the snapshot that a server takes of its own large state. A disk may write a `ShortSnapshot` in its place.
     LargeSnapshot {
+        /// The state that replaces a prefix of the log.
         snapshot: Arc<Snapshot<S>>,
+        /// The last slot whose vote is dropped from the log.
         cut: Slot,
     },
     /// The [short form](synod_protocol::Node::shortened) of a `LargeSnapshot`, which lacks the image. By itself it changes nothing.
     ShortSnapshot {
+        /// The last slot that the snapshot includes.
         through: Slot,
+        /// The acceptors of the slots after the snapshot.
         schedule: Arc<Schedule>,
+        /// The last slot whose vote is dropped from the log.
         cut: Slot,
     },
 }

@@ -15,6 +15,7 @@ use super::Slot;
 pub enum Request<C> {
     /// A command of the state machine. Read-only ones are answered without the log.
     Command(C),
+    /// Replaces the acceptors. It is chosen in a slot as a command is, and takes effect α slots later.
     Reconfigure(Reconfiguration),
 }
 
@@ -30,7 +31,9 @@ pub struct Reconfiguration {
     /// The epoch of the configuration to replace, so that only one of two concurrent requests succeeds. `None` replaces whichever is the
     /// latest then.
     pub after: Option<u64>,
+    /// All acceptors of the new configuration.
     pub members: Vec<NodeId>,
+    /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,
 }
 
@@ -47,11 +50,14 @@ impl Reconfiguration {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "O: Data")]
 pub enum Response<O> {
+    /// The state machine's result for a command.
     Output(O),
     /// The members decide the slots from `from` on. The former acceptors are needed until one of the members has executed all before
     /// `from`: only they can tell what was chosen there.
     Reconfigured {
+        /// The number of the new configuration.
         epoch: u64,
+        /// The first slot that the new members decide.
         from: Slot,
     },
     /// The reconfiguration was refused, and nothing changed.
@@ -61,14 +67,18 @@ pub enum Response<O> {
 /// Why a configuration was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Refusal {
+    /// The members and the quorum sizes do not form valid quorums.
     Quorums(QuorumError),
     /// The server is unknown: it is neither a member nor a spare of [`super::Config`].
     Stranger {
+        /// The proposed member.
         node: NodeId,
     },
     /// The request names an epoch that is not the latest.
     NotTheLatest {
+        /// The epoch that the request wanted to replace.
         after: u64,
+        /// The epoch of the latest configuration.
         latest: u64,
     },
 }

@@ -42,6 +42,7 @@ pub struct Era {
 }
 
 impl Era {
+    /// Returns the number of this configuration. Each reconfiguration raises it.
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
@@ -56,6 +57,7 @@ impl Era {
         self.quorums.members()
     }
 
+    /// Returns how many of the members must answer in each phase.
     pub fn quorums(&self) -> QuorumSizes {
         self.quorums.sizes()
     }

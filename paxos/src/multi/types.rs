@@ -14,18 +14,22 @@ use super::Request;
 pub struct Slot(pub u64);
 
 impl Slot {
+    /// The position before the first slot. It never has a value.
     pub const ZERO: Slot = Slot(0);
     /// No correct server reaches this slot. Messages about later slots are invalid, so sums cannot overflow.
     pub const LAST: Slot = Slot(u64::MAX / 2);
 
+    /// Returns the following position. It saturates at `u64::MAX`.
     pub fn next(self) -> Slot {
         Slot(self.0.saturating_add(1))
     }
 
+    /// Returns the position that many places later. It saturates at `u64::MAX`.
     pub fn plus(self, slots: usize) -> Slot {
         Slot(self.0.saturating_add(slots as u64))
     }
 
+    /// Returns the position that many places earlier. It saturates at [`Slot::ZERO`].
     pub fn minus(self, slots: usize) -> Slot {
         Slot(self.0.saturating_sub(slots as u64))
     }
@@ -56,14 +60,23 @@ pub enum Value<C> {
     NoOp,
     /// A client's call. Its number makes it take effect once, however many slots it is chosen for. The
     /// command itself is shared by all logs, messages and records that hold it.
-    Command { client: ClientId, number: u64, command: Shared<Request<C>> },
+    Command {
+        /// The client that made the call.
+        client: ClientId,
+        /// The call's sequence number in the client's session.
+        number: u64,
+        /// A command of the state machine, or a reconfiguration.
+        command: Shared<Request<C>>,
+    },
 }
 
 /// An acceptor's vote in a slot: a value and its ballot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: Data")]
 pub struct Vote<C> {
+    /// The ballot in which the vote was cast.
     pub ballot: Ballot,
+    /// What was proposed in that ballot.
     pub value: Value<C>,
 }
 
@@ -71,6 +84,7 @@ pub struct Vote<C> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RoleName {
+    /// It votes and learns, and has no ballot of its own under way.
     Follower,
     /// In phase 1.
     Candidate,

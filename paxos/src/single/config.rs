@@ -12,6 +12,7 @@ use crate::{QuorumError, QuorumSizes, quorums::Quorums};
 pub struct Config {
     /// Each is proposer, acceptor and learner.
     pub members: Vec<NodeId>,
+    /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,
     /// How long a proposer waits before it begins a new ballot, drawn at random each time: proposers with equal timeouts could preempt each
     /// other forever (§2.4). It doubles with each try, up to 64 times.
@@ -40,7 +41,9 @@ impl Config {
 /// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ConfigError {
+    /// The members and the quorum sizes do not form valid quorums.
     Quorums(QuorumError),
+    /// `retry` is an empty range, so proposers could preempt each other forever (§2.4).
     RetryNotRandom,
 }
 

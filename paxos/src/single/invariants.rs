@@ -20,6 +20,7 @@ pub(crate) mod name {
 pub const PROPERTIES: &[&str] =
     &[name::AGREEMENT, name::VALIDITY, name::ONE_VALUE_PER_BALLOT, name::PROMISES_KEPT];
 
+/// The result of a check: the first violation found, if any.
 pub type Checked = Result<(), Violation>;
 
 /// Checks every property that the current states can show.

@@ -120,14 +120,17 @@ impl<V: Data> PaxosMessage<V> {
 
 /// The node's state, as tests and checkers read it.
 impl<V: Data> Paxos<V> {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the highest ballot that this acceptor has promised. It votes in no lower one.
     pub fn promised(&self) -> Ballot {
         self.persistent.promised
     }
 
+    /// Returns the highest-numbered proposal that this acceptor has accepted. It need not be chosen.
     pub fn vote(&self) -> Option<&Vote<V>> {
         self.persistent.vote.as_ref()
     }
@@ -137,6 +140,7 @@ impl<V: Data> Paxos<V> {
         self.chosen.as_ref()
     }
 
+    /// Returns how far this proposer has come with its ballot.
     pub fn phase(&self) -> Phase {
         match &self.proposer {
             Proposer::Idle => Phase::Idle,

@@ -27,8 +27,11 @@ pub(crate) enum Proposer<V> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
+    /// No ballot is under way.
     Idle,
+    /// Phase 1: it has sent `Prepare`, and collects promises.
     Preparing,
+    /// Phase 2: it has sent `Accept`, and waits for a value to be chosen.
     Proposing,
 }
 

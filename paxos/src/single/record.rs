@@ -34,7 +34,9 @@ impl<V> Default for Acceptor<V> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "V: Data")]
 pub enum Record<V> {
+    /// The proposer began this ballot, and must not use it again after a crash.
     Tried(Ballot),
+    /// The acceptor votes in no lower ballot from now on (phase 1b).
     Promised(Ballot),
     /// A vote is also a promise. Otherwise a later vote in an earlier ballot could overwrite it.
     Voted(Vote<V>),
