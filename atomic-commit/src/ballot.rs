@@ -7,6 +7,7 @@ use synod_protocol::NodeId;
 /// A ballot, led by one node; the first has no leader. Ballots are ordered by their rounds, and in a round by their leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
+    /// 0 in the first ballot. A node that takes over picks a higher round.
     pub round: u64,
     /// The ballot's leader; `None` in ballot 0, in which each participant proposes its own vote.
     pub leader: Option<NodeId>,

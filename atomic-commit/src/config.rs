@@ -122,11 +122,17 @@ impl Config {
 /// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ConfigError {
+    /// `members` is empty.
     NoMembers,
+    /// A node appears more than once in `members`.
     MemberTwice,
+    /// `keys` is 0, so no transaction could name a valid key.
     NoKeys,
+    /// `patience` or `resend` is zero.
     NoPatience,
+    /// `patience`, `doubt` or `resend` is longer than a day.
     TooPatient,
+    /// `doubt` is an empty range, or does not begin after `patience`.
     DoubtsTooSoon,
 }
 

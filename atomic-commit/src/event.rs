@@ -10,84 +10,209 @@ use crate::{Ballot, Decision, TxnId};
 pub enum CommitEvent {
     /// The node booted, for the `life`-th time.
     #[event(action = "Restart")]
-    Restarted { life: u32 },
+    Restarted {
+        /// The node's incarnation number. Only two-phase commit counts boots; the other protocols report 0.
+        life: u32,
+    },
     /// A coordinator accepted a client's transaction and asks the participants to prepare.
     #[event(action = "Begin")]
-    Began { txn: TxnId, participants: u32 },
+    Began {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// How many nodes hold a key of the transaction.
+        participants: u32,
+    },
     /// A participant voted yes, and holds its locks until it learns the decision.
     #[event(action = "Prepare")]
-    Prepared { txn: TxnId },
+    Prepared {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// A participant voted no: another transaction has a lock that it needs, it was asked for an outcome first, or it knows another
     /// transaction of the client under the same number.
     #[event(action = "Refuse")]
-    Refused { txn: TxnId, holder: Option<TxnId> },
+    Refused {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The transaction that holds the lock, if a lock was the reason.
+        holder: Option<TxnId>,
+    },
     /// A vote reached the coordinator; in Paxos Commit: a leader learned that it is chosen.
     #[event(action = "HandleVote")]
-    GotVote { txn: TxnId, from: NodeId, yes: bool },
+    GotVote {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The participant that voted.
+        from: NodeId,
+        /// Whether the participant is prepared to commit.
+        yes: bool,
+    },
     /// A coordinator or a leader decided, or a coordinator learned what was decided without it.
     #[event(action = "Decide")]
-    Decided { txn: TxnId, decision: Decision },
+    Decided {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// Whether it commits or aborts.
+        decision: Decision,
+    },
     /// A participant received the decision, applied it, and released its locks.
     #[event(action = "Learn")]
-    Learned { txn: TxnId, decision: Decision },
+    Learned {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// Whether it commits or aborts.
+        decision: Decision,
+    },
+    /// A participant acknowledged that it has the decision on disk.
     #[event(action = "HandleAck")]
-    GotAck { txn: TxnId, from: NodeId },
+    GotAck {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The sender of the message.
+        from: NodeId,
+    },
     /// Every participant has the decision on disk, so it may be forgotten.
     #[event(action = "Forget")]
-    Forgot { txn: TxnId },
+    Forgot {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// A prepared participant timed out, and asks for the decision.
     #[event(action = "Ask")]
-    InDoubt { txn: TxnId },
+    InDoubt {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// The node sent the decision to a participant in doubt.
     #[event(action = "Tell")]
-    Told { txn: TxnId, to: NodeId, decision: Decision },
+    Told {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The node that had asked.
+        to: NodeId,
+        /// Whether it commits or aborts.
+        decision: Decision,
+    },
     /// The coordinator knows nothing of the transaction, so it told a participant to abort. If that participant is in doubt, no node can
     /// have committed.
     #[event(action = "PresumeAbort")]
-    Presumed { txn: TxnId, to: NodeId },
+    Presumed {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The node that had asked.
+        to: NodeId,
+    },
     /// A decision is sent again to those who have not acknowledged it.
     #[event(action = "SendAgain")]
-    SentAgain { txn: TxnId },
+    SentAgain {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// Three-phase commit: all voted yes, and every participant is informed before any commits.
     #[event(action = "StartPreCommit")]
-    StartedPreCommit { txn: TxnId },
+    StartedPreCommit {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// Three-phase commit: a participant knows that all voted yes.
     #[event(action = "PreCommit")]
-    PreCommitted { txn: TxnId },
+    PreCommitted {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
+    /// Three-phase commit: a participant acknowledged the pre-commit.
     #[event(action = "HandlePreAck")]
-    GotPreAck { txn: TxnId, from: NodeId },
+    GotPreAck {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The sender of the message.
+        from: NodeId,
+    },
     /// Three-phase commit: a participant takes over from a coordinator that it considers failed.
     #[event(action = "TakeOver")]
-    TookOver { txn: TxnId },
+    TookOver {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// Three-phase commit: the node reported its state to one that took over or restarted.
     #[event(action = "TellState")]
-    ToldState { txn: TxnId, to: NodeId },
+    ToldState {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The node that had asked.
+        to: NodeId,
+    },
+    /// Three-phase commit: a node that was asked for its state reported it.
     #[event(action = "HandleState")]
-    GotState { txn: TxnId, from: NodeId },
+    GotState {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The sender of the message.
+        from: NodeId,
+    },
     /// Paxos Commit: an acceptor accepted a participant's vote.
     #[event(action = "Accept")]
-    Accepted { txn: TxnId, ballot: Ballot, of: NodeId },
+    Accepted {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The ballot in which the vote was proposed.
+        ballot: Ballot,
+        /// The participant whose vote it is.
+        of: NodeId,
+    },
     /// Paxos Commit: an acceptor promised to accept nothing in an earlier ballot.
     #[event(action = "Promise")]
-    Promised { txn: TxnId, ballot: Ballot },
+    Promised {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The lowest ballot that the acceptor still takes part in.
+        ballot: Ballot,
+    },
     /// Paxos Commit: a node leads a new ballot, to finish what another began.
     #[event(action = "StartBallot")]
-    StartedBallot { txn: TxnId, ballot: Ballot },
+    StartedBallot {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The ballot that this node leads.
+        ballot: Ballot,
+    },
     /// Paxos Commit: all ballots are used up, so another node has to lead.
-    OutOfBallots { txn: TxnId },
+    OutOfBallots {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// Paxos Commit: a majority promised, and the leader of the ballot proposes what it may.
     #[event(action = "Propose")]
-    Proposed { txn: TxnId, ballot: Ballot },
+    Proposed {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The ballot that this node leads.
+        ballot: Ballot,
+    },
     /// A client's call was begun or decided before; it was answered again, or nothing was done. In Paxos Commit,
     /// nothing is done for another command under the same number.
-    SawCallAgain { txn: TxnId },
+    SawCallAgain {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// Three-phase commit: a client made a call while another of its calls is undecided. The call is not begun, and
     /// the client may ask again.
-    PutOff { txn: TxnId, open: TxnId },
+    PutOff {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The client's undecided transaction.
+        open: TxnId,
+    },
     /// A message came too late to matter, and was ignored.
-    IgnoredStale { txn: TxnId },
+    IgnoredStale {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
     /// The node ignored a message that no correct node sends.
-    IgnoredNonsense { from: NodeId },
+    IgnoredNonsense {
+        /// The sender of the message.
+        from: NodeId,
+    },
 }
 
 impl CommitEvent {
@@ -129,6 +254,7 @@ impl CommitEvent {
 /// The part of a node's state that is shown in traces and to observers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// The node's incarnation number. Only two-phase commit counts boots; the other protocols report 0.
     pub life: u32,
     /// Transactions that it coordinates and has not decided.
     pub open: u32,
@@ -136,5 +262,6 @@ pub struct View {
     pub unacknowledged: u32,
     /// Transactions that it has prepared, and whose decision it awaits.
     pub prepared: u32,
+    /// How many keys are locked.
     pub locks: u32,
 }

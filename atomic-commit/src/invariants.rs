@@ -43,6 +43,7 @@ pub const PROPERTIES: &[&str] = &[
     name::LOCKS,
 ];
 
+/// The result of a check: the first violation found, if any.
 pub type Checked = Result<(), Violation>;
 
 /// Checks every property that the current states can show.

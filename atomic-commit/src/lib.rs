@@ -64,6 +64,7 @@
 //! would forget its votes, its decisions, and the names that it has used. Sessions do not expire; in Paxos Commit, an acceptor that misses
 //! a `Forget` keeps those votes.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod run;

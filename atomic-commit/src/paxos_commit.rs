@@ -70,6 +70,7 @@ pub struct PaxosCommit {
     pub(crate) locks: Locks,
 }
 
+/// A node's timers. Each runs for one transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// A leader has not reached a decision in time, and begins a later ballot.
@@ -201,10 +202,12 @@ impl Protocol for PaxosCommit {
 
 /// The node's state, as tests and checkers read it.
 impl PaxosCommit {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the state that survives a crash, including records that still wait for fsync.
     pub fn persistent(&self) -> &Persistent {
         &self.persistent
     }

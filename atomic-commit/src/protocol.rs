@@ -26,8 +26,11 @@ pub trait Protocol:
     /// Returns the transaction that a timer is about.
     fn txn_of_timer(timer: Self::Timer) -> TxnId;
 
+    /// Returns the configuration that the node was booted with.
     fn config(&self) -> &Config;
+    /// Returns the node's durable state as a participant.
     fn branches(&self) -> &Branches;
+    /// Returns the locks that prepared transactions hold at this node.
     fn locks(&self) -> &Locks;
 
     /// Returns the node's state as an acceptor, in a protocol that has acceptors.
@@ -40,16 +43,39 @@ pub trait Protocol:
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fact {
     /// A participant voted yes on a transaction that has these participants.
-    VotedYes { txn: TxnId, participants: Arc<[NodeId]> },
+    VotedYes {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// All nodes that hold a key of the transaction.
+        participants: Arc<[NodeId]>,
+    },
     /// A participant decided: it refused, or applied a decision that it received.
-    Closed { txn: TxnId, decision: Decision },
+    Closed {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// Whether it commits or aborts.
+        decision: Decision,
+    },
     /// A coordinator, or a node that took its place, decided.
-    Decided { txn: TxnId, decision: Decision },
+    Decided {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// Whether it commits or aborts.
+        decision: Decision,
+    },
     /// A coordinator knows of a vote.
-    GotVote { txn: TxnId, from: NodeId, yes: bool },
+    GotVote {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The participant that voted.
+        from: NodeId,
+        /// Whether the participant is prepared to commit.
+        yes: bool,
+    },
 }
 
 impl Fact {
+    /// Returns the transaction that this fact is about.
     pub fn txn(&self) -> TxnId {
         match self {
             Fact::VotedYes { txn, .. }

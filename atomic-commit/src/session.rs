@@ -14,13 +14,16 @@ pub struct Sessions(BTreeMap<ClientId, (u64, Response)>);
 /// The state of a call, according to the sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seen<'a> {
+    /// Neither this call nor a later one of its client was decided.
     Never,
+    /// This is the client's latest decided call. A retry gets this response again.
     Latest(&'a Response),
     /// A later call of its client was decided, so the client no longer waits for this one.
     Outdated,
 }
 
 impl Sessions {
+    /// Looks up a client's call by its number, to tell a retry from a new call.
     pub fn seen(&self, client: ClientId, number: u64) -> Seen<'_> {
         match self.0.get(&client) {
             Some((latest, response)) if *latest == number => Seen::Latest(response),

@@ -22,6 +22,7 @@ use crate::{Decision, Key, List, MicroOp, TxnId};
 pub struct Branch {
     /// All participants of the transaction, in ascending order: one that is in doubt can ask the others.
     pub participants: Arc<[NodeId]>,
+    /// The operations on this participant's keys, in the transaction's order.
     pub ops: Vec<MicroOp>,
 }
 
@@ -43,13 +44,16 @@ pub struct Branches {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Close {
+    /// Prepared, and then applied.
     Committed,
+    /// Prepared, and then discarded.
     Aborted,
     /// Aborted without ever being prepared.
     Refused,
 }
 
 impl Close {
+    /// Returns the outcome of the transaction. A refusal counts as an abort.
     pub fn decision(self) -> Decision {
         match self {
             Close::Committed => Decision::Commit,
@@ -64,15 +68,21 @@ impl Close {
 pub enum BranchRecord {
     /// The participant promised to commit. From now on only the common decision releases it.
     Prepared {
+        /// The transaction concerned.
         txn: TxnId,
+        /// The operations to apply on a commit. Recovery rebuilds the locks from them.
         branch: Arc<Branch>,
     },
     /// The participant voted no, and will never promise to commit.
     Refused {
+        /// The transaction concerned.
         txn: TxnId,
     },
+    /// The participant learned the decision on a prepared transaction, and applied or discarded its branch.
     Closed {
+        /// The transaction concerned.
         txn: TxnId,
+        /// Whether it commits or aborts.
         decision: Decision,
     },
 }
@@ -120,10 +130,12 @@ impl Branches {
         }
     }
 
+    /// Returns the committed values of a key, oldest first. A key that was never written has none.
     pub fn list(&self, key: Key) -> &[i64] {
         self.lists.get(&key).map_or(&[], |list| list.as_slice())
     }
 
+    /// Returns each written key with its committed values, in the order of the keys.
     pub fn lists(&self) -> impl Iterator<Item = (Key, &[i64])> {
         self.lists.iter().map(|(key, list)| (*key, list.as_slice()))
     }
@@ -133,6 +145,7 @@ impl Branches {
         self.prepared.iter().map(|(txn, branch)| (*txn, branch))
     }
 
+    /// Returns this participant's part of a transaction, if that is prepared and awaits its decision.
     pub fn branch(&self, txn: TxnId) -> Option<&Arc<Branch>> {
         self.prepared.get(&txn)
     }
@@ -183,6 +196,7 @@ impl Branches {
 pub enum Past {
     /// The participant has not voted on the transaction, and still may.
     Never,
+    /// The transaction has ended here, in this way.
     Closed(Close),
     /// A later transaction of the same client has ended here. This one was closed, or will never be voted on.
     Forgotten,
@@ -228,6 +242,7 @@ impl Locks {
         }
     }
 
+    /// Gives up the locks that the transaction took for these operations. Other readers keep their shared locks.
     pub fn release(&mut self, txn: TxnId, ops: &[MicroOp]) {
         for op in ops {
             let is_free = match self.0.get_mut(&op.key()) {
@@ -249,6 +264,7 @@ impl Locks {
         self.0.len()
     }
 
+    /// Returns whether no key is locked.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

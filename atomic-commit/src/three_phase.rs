@@ -77,6 +77,7 @@ pub struct ThreePhase {
     pub(crate) locks: Locks,
 }
 
+/// A node's timers. Each runs for one transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// The coordinator times out, and considers participants failed that have not voted, or not acknowledged the pre-commit.
@@ -216,10 +217,12 @@ impl Protocol for ThreePhase {
 
 /// The node's state, as tests and checkers read it.
 impl ThreePhase {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the state that survives a crash, including records that still wait for fsync.
     pub fn persistent(&self) -> &Persistent {
         &self.persistent
     }

@@ -19,17 +19,29 @@ pub type List = Arc<Vec<i64>>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MicroOp {
-    Append { key: Key, value: i64 },
-    Read { key: Key },
+    /// Adds a value at the end of a list, under an exclusive lock.
+    Append {
+        /// Names the list, and determines the participant that holds it.
+        key: Key,
+        /// The new last element.
+        value: i64,
+    },
+    /// Returns a whole list, under a shared lock.
+    Read {
+        /// Names the list, and determines the participant that holds it.
+        key: Key,
+    },
 }
 
 impl MicroOp {
+    /// Returns the key that the operation locks.
     pub fn key(&self) -> Key {
         match self {
             MicroOp::Append { key, .. } | MicroOp::Read { key } => *key,
         }
     }
 
+    /// Returns whether the operation changes nothing, so that a shared lock suffices.
     pub fn is_read(&self) -> bool {
         matches!(self, MicroOp::Read { .. })
     }
@@ -47,9 +59,11 @@ pub struct Transaction(pub Vec<MicroOp>);
 /// see [`TxnId::outdates`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TxnId {
+    /// The client that made the call.
     pub client: ClientId,
     /// The client's number for the call.
     pub number: u64,
+    /// Tells this run from other runs of the same call.
     pub run: Run,
 }
 
@@ -82,7 +96,9 @@ impl TxnId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Decision {
+    /// The transaction takes effect at every participant.
     Commit,
+    /// The transaction takes effect nowhere.
     Abort,
 }
 
@@ -101,9 +117,15 @@ pub enum Why {
 #[serde(rename_all = "snake_case")]
 pub enum Response {
     /// The transaction took effect. `reads` is what each `Read` saw, in their order.
-    Committed { reads: Vec<List> },
+    Committed {
+        /// The list that each read saw, in the order of the operations.
+        reads: Vec<List>,
+    },
     /// The transaction took no effect and never will.
-    Aborted { why: Why },
+    Aborted {
+        /// What prevented the commit.
+        why: Why,
+    },
 }
 
 impl fmt::Display for Key {

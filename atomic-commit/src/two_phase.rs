@@ -56,6 +56,7 @@ pub struct TwoPhase {
     pub(crate) locks: Locks,
 }
 
+/// A node's timers. Each runs for one transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// The coordinator's timeout for votes.
@@ -148,10 +149,12 @@ impl Node for TwoPhase {
 
 /// The node's state, as tests and checkers read it.
 impl TwoPhase {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the state that survives a crash, including records that still wait for fsync.
     pub fn persistent(&self) -> &Persistent {
         &self.persistent
     }

@@ -9,7 +9,9 @@ use crate::{Ballot, Branch, List, TxnId};
 /// A message about one transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub struct PaxosCommitMessage {
+    /// The transaction concerned.
     pub txn: TxnId,
+    /// What the sender asks or reports.
     #[message(nested)]
     pub body: Body,
 }
@@ -20,14 +22,17 @@ pub struct PaxosCommitMessage {
 pub enum Vote {
     /// A yes vote, with the results of the branch's reads.
     Prepared {
+        /// The list that each read saw, in the order of the operations.
         reads: Arc<Vec<List>>,
     },
+    /// A no vote. A leader also proposes it for a participant whose vote no acceptor reported.
     Aborted,
 }
 
 /// Votes, by participant. A later ballot may have `Aborted` for one that has not voted.
 pub type Votes = BTreeMap<NodeId, Vote>;
 
+/// The content of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(rename_all = "snake_case")]
 pub enum Body {
@@ -36,6 +41,7 @@ pub enum Body {
     /// The leader of a later ballot asks acceptors to promise it and to report their accepted votes, for all instances of the transaction
     /// at once.
     Phase1a {
+        /// The ballot that the sender leads.
         ballot: Ballot,
         /// The answer to [`Outdated`](Body::Outdated), with its `taken_up`: the transaction is not over. The leader is
         /// prepared, and was when it heard `Outdated`.
@@ -44,24 +50,32 @@ pub enum Body {
     /// An acceptor's promise. Transaction and ballot tie it to its `Phase1a`. No crash makes a leader begin a ballot twice,
     /// because its own promise is durable before it asks. A lost disk would, and the protocol does not survive one.
     Phase1b {
+        /// Echoes the ballot of the request.
         ballot: Ballot,
+        /// For each participant, the latest vote that the acceptor accepted, with its ballot.
         accepted: BTreeMap<NodeId, (Ballot, Vote)>,
     },
     /// Asks acceptors to accept these votes, and to tell `leader`: a participant's own vote in ballot 0, the votes of all participants in a
     /// later one.
     Phase2a {
+        /// The ballot in which the votes were proposed.
         ballot: Ballot,
+        /// The value of each participant's instance of Paxos.
         votes: Votes,
+        /// The node that counts the `Phase2b` replies.
         leader: NodeId,
     },
     /// An acceptor has these votes on disk. An instance has one vote in a ballot, so this is true however late it comes. Any
     /// number of leaders may count it in ballot 0, where the participant's own record keeps its vote the same.
     Phase2b {
+        /// The ballot in which the votes were proposed.
         ballot: Ballot,
+        /// The value of each participant's instance of Paxos.
         votes: Votes,
     },
     /// An acceptor has promised a later ballot: the leader of this one need not wait.
     Promised {
+        /// The later ballot.
         ballot: Ballot,
     },
     /// An acceptor has forgotten calls of this client with this number or a higher one. It has nothing of this
@@ -72,7 +86,9 @@ pub enum Body {
         /// How often the acceptor has taken part in an outdated transaction until now.
         taken_up: u64,
     },
+    /// The decision: apply the branch, and release its locks.
     Commit,
+    /// The decision: discard the branch, and release its locks.
     Abort,
     /// A participant has the decision on disk. A transaction has one decision, so this counts for any leader at any time.
     Ack,

@@ -14,6 +14,7 @@ use crate::{
 /// every ballot that they began.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent {
+    /// As a participant: its data, and the transactions that it has voted on.
     pub branches: Branches,
     /// As an acceptor: what it has promised and accepted for each transaction.
     pub ballots: BTreeMap<TxnId, Ballots>,
@@ -40,10 +41,29 @@ pub struct Ballots {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
+    /// A change that the node makes as a participant.
     Branch(BranchRecord),
-    Promised { txn: TxnId, ballot: Ballot },
-    Accepted { txn: TxnId, ballot: Ballot, votes: Votes },
-    Forgotten { txn: TxnId },
+    /// The acceptor takes no part in earlier ballots from now on (phase 1b).
+    Promised {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The lowest ballot that it still takes part in.
+        ballot: Ballot,
+    },
+    /// The acceptor accepted these votes (phase 2b).
+    Accepted {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The ballot in which the votes were proposed.
+        ballot: Ballot,
+        /// The value of each participant's instance of Paxos.
+        votes: Votes,
+    },
+    /// The acceptor drops its promise and votes for a transaction that is over.
+    Forgotten {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
 }
 
 impl Durable for Persistent {

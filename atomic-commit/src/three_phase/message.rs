@@ -9,7 +9,9 @@ use crate::{Branch, Decision, List, TxnId};
 /// A message about one transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub struct ThreePhaseMessage {
+    /// The transaction concerned.
     pub txn: TxnId,
+    /// What the sender asks or reports.
     #[message(nested)]
     pub body: Body,
 }
@@ -22,9 +24,11 @@ pub enum Standing {
     Uncertain,
     /// It knows that all voted yes.
     PreCommitted,
+    /// It knows the final outcome.
     Decided(Decision),
 }
 
+/// The content of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(rename_all = "snake_case")]
 pub enum Body {
@@ -35,6 +39,7 @@ pub enum Body {
     /// The transaction's name ties a vote to its `Prepare`. A call is begun once, because its beginning is durable before the
     /// `Prepare` leaves. Only a lost disk repeats a name, and the protocol does not survive one.
     VoteYes {
+        /// The list that each read saw, in the order of the operations.
         reads: Vec<List>,
     },
     /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender never votes yes.
@@ -43,7 +48,9 @@ pub enum Body {
     PreCommit,
     /// A participant has the pre-commit on disk. It is tied to its transaction as a vote is, and stays true however late it comes.
     PreAck,
+    /// The decision: apply the branch, and release its locks.
     Commit,
+    /// The decision: discard the branch, and release its locks.
     Abort,
     /// A participant has the decision on disk. That, too, stays true however late it comes.
     Ack,
@@ -57,7 +64,9 @@ pub enum Body {
     /// Only time ties it to its request: an answer to an earlier question about the transaction would count as well. The protocol assumes a
     /// synchronous network, in which each answer arrives before its receiver concludes or asks again.
     State {
+        /// How far the transaction has come at the sender.
         standing: Standing,
+        /// Whether the sender has restarted since it took part, and so may have missed a decision.
         was_down: bool,
     },
 }

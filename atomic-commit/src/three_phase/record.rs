@@ -27,9 +27,11 @@ pub struct Persistent {
 /// A transaction at its coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Begun {
+    /// All nodes that hold a key of the transaction.
     pub participants: Arc<[NodeId]>,
     /// Set when all participants voted yes: the client's response if the transaction commits.
     pub response: Option<Response>,
+    /// The outcome, or `None` until the coordinator decides or learns it.
     pub decision: Option<Decision>,
 }
 
@@ -37,11 +39,38 @@ pub struct Begun {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
-    Began { txn: TxnId, participants: Arc<[NodeId]> },
-    AllVotedYes { txn: TxnId, response: Response },
-    Decided { txn: TxnId, decision: Decision },
-    Forgotten { txn: TxnId },
-    PreCommitted { txn: TxnId },
+    /// The coordinator accepted a transaction. This is durable before any `Prepare` leaves.
+    Began {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// All nodes that hold a key of the transaction.
+        participants: Arc<[NodeId]>,
+    },
+    /// The coordinator has a yes from every participant, and enters the pre-commit phase.
+    AllVotedYes {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// The client's response to a commit, with the results of its reads.
+        response: Response,
+    },
+    /// The coordinator decided, or learned what was decided without it.
+    Decided {
+        /// The transaction concerned.
+        txn: TxnId,
+        /// Whether it commits or aborts.
+        decision: Decision,
+    },
+    /// Every participant has the decision on disk, so the coordinator drops the transaction.
+    Forgotten {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
+    /// The participant knows that all voted yes.
+    PreCommitted {
+        /// The transaction concerned.
+        txn: TxnId,
+    },
+    /// A change that the node makes as a participant.
     Branch(BranchRecord),
 }
 

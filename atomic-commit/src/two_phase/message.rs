@@ -9,11 +9,14 @@ use crate::{Branch, List, TxnId};
 /// A message about one transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub struct TwoPhaseMessage {
+    /// The transaction concerned.
     pub txn: TxnId,
+    /// What the sender asks or reports.
     #[message(nested)]
     pub body: Body,
 }
 
+/// The content of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(rename_all = "snake_case")]
 pub enum Body {
@@ -23,7 +26,10 @@ pub enum Body {
     ///
     /// The transaction's name ties a vote to its `Prepare`. The name has the coordinator's life in it, which is durable before
     /// the `Prepare` leaves, and a call runs once in a life. Only a lost disk repeats a name, and the protocol does not survive one.
-    VoteYes { reads: Vec<List> },
+    VoteYes {
+        /// The list that each read saw, in the order of the operations.
+        reads: Vec<List>,
+    },
     /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender never votes yes.
     VoteNo,
     /// The decision, also as the answer to `Inquire`. The transaction's name ties it to the question. A commit is durable before it is

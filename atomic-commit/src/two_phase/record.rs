@@ -25,22 +25,29 @@ pub struct Persistent {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
+    /// The node started, which raises its incarnation number.
     Booted,
     /// The commit point: with this record the transaction is committed, and without it it never will be.
     Committed {
+        /// The transaction concerned.
         txn: TxnId,
+        /// All nodes that hold a key of the transaction.
         participants: Arc<[NodeId]>,
+        /// The client's response to a commit, with the results of its reads.
         response: Response,
     },
     /// An abort, written for the client and not for the participants: the client is told that nothing was done, and
     /// its request may still be on its way a second time.
     Aborted {
+        /// The transaction concerned.
         txn: TxnId,
     },
     /// Every participant has the commit on disk.
     Forgotten {
+        /// The transaction concerned.
         txn: TxnId,
     },
+    /// A change that the node makes as a participant.
     Branch(BranchRecord),
 }
 
