@@ -13,6 +13,7 @@ pub struct Config {
     /// The master, which decides who is in the chain. A node with this number must not fail. If no node has it, the
     /// program that composes the nodes answers in the master's name.
     pub master: NodeId,
+    /// Which servers answer reads, and with which guarantee.
     pub reads: Reads,
     /// A chain of fewer servers than this does not answer. So `least − 1` servers may be lost permanently at any time, even after others
     /// were wrongly suspected.
@@ -108,11 +109,17 @@ fn around(interval: Duration) -> Range<Duration> {
 /// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ConfigError {
+    /// `servers` is empty.
     NoServers,
+    /// A node appears more than once in `servers`.
     ServerTwice,
+    /// `least` is 0, or exceeds the number of servers.
     NeverServes,
+    /// `heartbeat_interval` is not shorter than `detection_interval`.
     HeartbeatTooSlow,
+    /// `max_entries_per_update` is 0.
     NothingMayBeSent,
+    /// `rejoins` is set, but the master is also a server, and could lose its own disk.
     MasterForgets,
 }
 

@@ -9,6 +9,7 @@ use crate::{Epoch, RoleName};
 /// The chain of an epoch, as the master decided it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Configuration {
+    /// The version of the configuration. The master raises it with each change.
     pub epoch: Epoch,
     /// The head first, the tail last. Every one of them has every update that was ever answered.
     pub chain: Vec<NodeId>,
@@ -25,26 +26,32 @@ impl Configuration {
         Configuration { epoch: Epoch(1), serves: chain.len() >= least, chain, joining: None }
     }
 
+    /// Returns the first server, which orders updates, or `None` if the chain is empty.
     pub fn head(&self) -> Option<NodeId> {
         self.chain.first().copied()
     }
 
+    /// Returns the last server, which commits updates, or `None` if the chain is empty.
     pub fn tail(&self) -> Option<NodeId> {
         self.chain.last().copied()
     }
 
+    /// Returns whether the server is in the chain. A joining server is not yet.
     pub fn is_member(&self, id: NodeId) -> bool {
         self.chain.contains(&id)
     }
 
+    /// Returns whether the server is the first of the chain.
     pub fn is_head(&self, id: NodeId) -> bool {
         self.head() == Some(id)
     }
 
+    /// Returns whether the server is the last of the chain.
     pub fn is_tail(&self, id: NodeId) -> bool {
         self.tail() == Some(id)
     }
 
+    /// Returns whether the tail is transferring its state to this server.
     pub fn is_joining(&self, id: NodeId) -> bool {
         self.joining == Some(id)
     }
@@ -63,6 +70,7 @@ impl Configuration {
         self.chain.get(position + 1).copied().or(self.joining)
     }
 
+    /// Returns the node's place in this configuration. An unknown node is [`RoleName::Outside`].
     pub fn role(&self, id: NodeId) -> RoleName {
         match (self.is_head(id), self.is_tail(id)) {
             (true, true) => RoleName::Alone,

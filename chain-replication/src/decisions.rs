@@ -7,7 +7,9 @@ use crate::{Change, Configuration, Configurations, event::ChainEvent};
 /// A command of that state machine. Each returns the latest configuration after it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Ask {
+    /// Makes this change, if it still applies to the latest configuration.
     Decide(Change),
+    /// Reads the configuration, and changes nothing.
     Latest,
 }
 

@@ -12,10 +12,15 @@ pub(crate) type Checked = Result<(), Violation>;
 
 /// The properties, by the names in the papers where they have one there.
 pub mod name {
+    /// Nodes in the same epoch agree on the chain.
     pub const ONE_CONFIGURATION: &str = "One Configuration per Epoch";
+    /// A server's history is a prefix of its predecessor's (the paper's Update Propagation Invariant).
     pub const UPDATE_PROPAGATION: &str = "Update Propagation";
+    /// A server treats as answered only updates that a tail has committed (after the paper's Inprocess Requests Invariant).
     pub const IN_PROCESS: &str = "In-process Requests";
+    /// An update is answered only when every server of the chain has it.
     pub const ALL_HAVE_IT: &str = "No Reply before All Have It";
+    /// Servers that have applied the same updates have equal states.
     pub const SAME_STATE: &str = "Same State";
 }
 

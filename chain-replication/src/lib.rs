@@ -56,6 +56,7 @@
 //! chain until it is repaired. Sessions do not expire. There is no lease for reads, no chain across several objects or data centres (CRAQ
 //! §3), no multicast of updates (CRAQ §4.2), and the eventual mode has no bound on staleness (CRAQ §2.4).
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod types;

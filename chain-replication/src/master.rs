@@ -68,19 +68,45 @@ pub struct Configurations {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Change {
     /// The first configuration.
-    Begin { servers: Vec<NodeId>, least: usize },
+    Begin {
+        /// The first chain, the head first.
+        servers: Vec<NodeId>,
+        /// The length below which a chain does not answer.
+        least: usize,
+    },
     /// These servers are considered dead.
-    Exclude { epoch: Epoch, dead: BTreeSet<NodeId> },
+    Exclude {
+        /// The epoch to replace. The change is ignored in any other.
+        epoch: Epoch,
+        /// The servers to take out.
+        dead: BTreeSet<NodeId>,
+    },
     /// This server may join: the tail must send it the state.
-    Admit { epoch: Epoch, server: NodeId },
+    Admit {
+        /// The epoch to replace. The change is ignored in any other.
+        epoch: Epoch,
+        /// The server that is to become the tail.
+        server: NodeId,
+    },
     /// The joining server has everything, and becomes the tail.
-    Promote { epoch: Epoch },
+    Promote {
+        /// The epoch to replace. The change is ignored in any other.
+        epoch: Epoch,
+    },
     /// This server has a new disk in place of the disk `of`, whose contents are lost. With `None` it is the server's
     /// first disk, and the configuration stays as it is.
-    Name { server: NodeId, disk: Time, of: Option<Time> },
+    Name {
+        /// The server that has the disk.
+        server: NodeId,
+        /// The name of the new disk.
+        disk: Time,
+        /// The name of the disk that it replaces.
+        of: Option<Time>,
+    },
 }
 
 impl Configurations {
+    /// Starts with a chain of these servers, the head first. A chain of fewer than `least` does not answer.
     pub fn new(servers: &[NodeId], least: usize) -> Configurations {
         let current = Configuration::first(servers, least);
         Configurations { base: current.chain.clone(), current, least, disks: BTreeMap::new() }
@@ -196,6 +222,7 @@ const FIRST_DISK: Time = Time(1);
 const LOOKS_TO_JOIN: u32 = 8;
 
 impl Detector {
+    /// Counts a heartbeat as a sign of life, unless `unanswered` shows that the server no longer hears the master.
     pub fn heard(&mut self, server: NodeId, unanswered: u32) {
         if let Some(alive) = &mut self.alive
             && unanswered < DEAF
@@ -262,6 +289,7 @@ pub trait Master<S: StateMachine> {
     /// after this call.
     fn confirm(&mut self, server: NodeId, epoch: Epoch, round: Round, out: &mut Self::Out);
 
+    /// Sends a message to a server in the master's name.
     fn tell(&mut self, server: NodeId, message: ChainMessage<S>, out: &mut Self::Out);
 
     /// Returns whether it is certain that no disk has taken part without a name, because the cluster has always run with
@@ -287,6 +315,7 @@ pub trait Master<S: StateMachine> {
         self.name(from, clock, out);
     }
 
+    /// Answers [`Body::Unnamed`] with a name that no disk of this server has had.
     fn name(&mut self, server: NodeId, clock: Time, out: &mut Self::Out) {
         let epoch = self.decided().current.epoch;
         if let Some(disk) = self.decided().next_disk(server) {
@@ -327,6 +356,7 @@ pub trait Master<S: StateMachine> {
         }
     }
 
+    /// Sends the latest decided configuration to a server.
     fn tell_latest(&mut self, server: NodeId, out: &mut Self::Out) {
         let current = self.decided().current.clone();
         self.tell(server, ChainMessage { epoch: current.epoch, body: Body::Configured(current) }, out);

@@ -47,6 +47,7 @@ pub struct Chain<S: StateMachine> {
     pub(crate) detector: Option<Detector>,
 }
 
+/// The timers of a server and of the master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// A server sends a heartbeat to the master.
@@ -185,6 +186,7 @@ impl<S: StateMachine> Node for Chain<S> {
 
 /// The node's state, as tests and checkers read it.
 impl<S: StateMachine> Chain<S> {
+    /// Returns the id that this node was booted with.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -194,10 +196,12 @@ impl<S: StateMachine> Chain<S> {
         &self.configuration
     }
 
+    /// Returns the epoch of the latest configuration that this node knows.
     pub fn epoch(&self) -> Epoch {
         self.configuration.epoch
     }
 
+    /// Returns this node's place in the latest configuration that it knows.
     pub fn role(&self) -> RoleName {
         self.configuration.role(self.id)
     }
@@ -212,6 +216,7 @@ impl<S: StateMachine> Chain<S> {
         self.persistent.last()
     }
 
+    /// Returns the last update that this server knows the tail to have.
     pub fn acked(&self) -> Index {
         self.persistent.acked
     }
@@ -226,14 +231,17 @@ impl<S: StateMachine> Chain<S> {
         &self.persistent.replicated
     }
 
+    /// Returns the application's state. Reading it directly is not linearizable.
     pub fn state_machine(&self) -> &S {
         self.replicated().state_machine()
     }
 
+    /// Returns whether this tail answers only updates that the joining server has as well.
     pub fn has_handed_over(&self) -> bool {
         self.persistent.handed_over
     }
 
+    /// Returns the state that survives a crash, including records that still wait for fsync.
     pub fn persistent(&self) -> &Persistent<S> {
         &self.persistent
     }
@@ -254,6 +262,7 @@ impl<S: StateMachine> Chain<S> {
         !loses_disks || !self.is_server() || self.configuration.is_member(self.id)
     }
 
+    /// Returns whether this node detects failures and decides the configurations.
     pub fn is_master(&self) -> bool {
         self.detector.is_some()
     }

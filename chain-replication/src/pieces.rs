@@ -23,6 +23,7 @@ const PIECE_BYTES: usize = 1 << 20;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct StatePiece<S: StateMachine> {
+    /// The last update that the state includes.
     pub index: Index,
     /// The first piece has the number 0.
     pub number: u64,

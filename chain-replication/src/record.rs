@@ -60,29 +60,39 @@ pub enum Record<S: StateMachine> {
     /// The node booted. In the master's first life, `begin` is the first configuration, from the
     /// [`Config`](crate::Config). Only version 0.1.0 wrote `disk`, the name of an empty disk.
     Booted {
+        /// The first configuration, in the master's first life.
         begin: Option<Change>,
+        /// Kept so that the logs of version 0.1.0 can be read.
         disk: Option<Time>,
     },
+    /// The node adopted this later configuration.
     Configured(Configuration),
     /// The server has these updates after those that it had.
     Updated {
+        /// Consecutive updates, oldest first.
         entries: Arc<[Entry<S::Command>]>,
     },
     /// The tail has everything up to here: it is clean.
     Committed {
+        /// The last committed update.
         index: Index,
     },
     /// The server was given the state after `index` and the updates that follow, in place of all that it had.
     Restored {
+        /// The last update that the state includes.
         index: Index,
+        /// The state machine and the client sessions.
         image: Arc<Image<S>>,
+        /// The updates after `index`, oldest first.
         entries: Arc<[Entry<S::Command>]>,
     },
+    /// From now on this tail answers only updates that the joining server has as well.
     HandedOver,
     /// The master decided this change.
     Decided(Change),
     /// The master gave this empty disk its name.
     Named {
+        /// A name that no earlier disk of this server has had.
         disk: Time,
     },
     /// The server was given a part of a large state. The first piece drops all that it had, and it has no update until the last.

@@ -29,8 +29,10 @@ impl fmt::Display for Epoch {
 pub struct Index(pub u64);
 
 impl Index {
+    /// The position before the first update, where an empty history ends.
     pub const ZERO: Index = Index(0);
 
+    /// Returns the following position. It saturates at `u64::MAX`.
     pub fn next(self) -> Index {
         Index(self.0.saturating_add(1))
     }
@@ -40,6 +42,7 @@ impl Index {
         Index(self.0.saturating_sub(1))
     }
 
+    /// Returns the position that many places later. It saturates at `u64::MAX`.
     pub fn plus(self, entries: usize) -> Index {
         Index(self.0.saturating_add(entries as u64))
     }
@@ -60,6 +63,7 @@ impl fmt::Display for Index {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: Data")]
 pub struct Entry<C> {
+    /// The call to answer.
     pub caller: Caller,
     /// Shared by all histories, messages and records that hold it.
     pub command: Shared<C>,
@@ -69,7 +73,9 @@ pub struct Entry<C> {
 /// reply to this request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Round {
+    /// The server's incarnation number, which counts its boots.
     pub life: u64,
+    /// Counts the requests of this incarnation.
     pub number: u64,
 }
 
@@ -77,8 +83,11 @@ pub struct Round {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RoleName {
+    /// The first server. It puts the clients' updates in order.
     Head,
+    /// It passes updates down the chain, and acknowledgements up.
     Middle,
+    /// The last server. An update is committed when it arrives here.
     Tail,
     /// The only one of its chain: head and tail.
     Alone,
