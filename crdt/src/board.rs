@@ -22,28 +22,43 @@ pub struct Board {
 /// A user's edit of the board.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Change {
+    /// Adds this amount, which may be negative, to the counter of votes.
     Vote(i8),
+    /// Adds a tag to a topic, and creates the topic if needed.
     Tag {
+        /// The key in the map of topics.
         topic: u8,
+        /// The element of that topic's set.
         tag: u8,
     },
+    /// Removes a tag from a topic. A concurrent `Tag` wins.
     Untag {
+        /// The key in the map of topics.
         topic: u8,
+        /// The element of that topic's set.
         tag: u8,
     },
+    /// Removes a topic with the tags that this replica has seen.
     RemoveTopic(u8),
+    /// Sets the title. Concurrent titles are all kept.
     Name(u32),
     /// Inserts the letter `at` / 256 of the way through the text.
     Type {
+        /// The position, in 256ths of the text's length.
         at: u8,
+        /// The character to insert.
         letter: char,
     },
     /// Deletes the letter `at` / 256 of the way through the text. Does nothing if the text is empty.
     Delete {
+        /// The position, in 256ths of the text's length.
         at: u8,
     },
+    /// Puts a folder into another. A move that would make a cycle has no effect.
     Move {
+        /// The folder that moves, with all that it contains.
         folder: u8,
+        /// Its new parent.
         into: u8,
     },
 }
@@ -51,10 +66,13 @@ pub enum Change {
 /// The visible content of the board.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Seen {
+    /// The sum of all votes, up and down.
     pub votes: i64,
+    /// Each topic with its tags, both in ascending order.
     pub topics: Vec<(u8, Vec<u8>)>,
     /// There is more than one title if several people set it at the same time.
     pub titles: Vec<u32>,
+    /// The letters that were typed and not deleted.
     pub text: String,
     /// Each folder with the folder that contains it.
     pub folders: Vec<(u8, u8)>,
@@ -71,6 +89,7 @@ impl Board {
         &self.topics
     }
 
+    /// Returns whether the topic exists and carries this tag.
     pub fn has_tag(&self, topic: u8, tag: u8) -> bool {
         self.topics.read().get(&topic).is_some_and(|tags| tags.contains(&tag))
     }

@@ -61,10 +61,12 @@ impl<S: DotStore> Causal<S> {
         Causal { store, context }
     }
 
+    /// Returns the data, for queries. Its operations only return deltas: to apply one, call it inside [`update`](Causal::update).
     pub fn read(&self) -> &S {
         &self.store
     }
 
+    /// Returns the dots of all updates that this state has seen, including those whose data was removed since.
     pub fn context(&self) -> &CausalContext {
         &self.context
     }

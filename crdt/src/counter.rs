@@ -21,6 +21,7 @@ impl GCounter {
         Ok(delta)
     }
 
+    /// Returns the sum of all increments that this replica has seen.
     pub fn value(&self) -> u128 {
         self.counts.iter().map(|(_, count)| u128::from(count)).sum()
     }
@@ -54,6 +55,7 @@ impl PnCounter {
         Ok(delta)
     }
 
+    /// Returns the increments minus the decrements that this replica has seen.
     pub fn value(&self) -> i128 {
         // This cannot overflow: with fewer than 2⁶³ replicas, each sum fits into 127 bits.
         self.up.value() as i128 - self.down.value() as i128

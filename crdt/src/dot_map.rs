@@ -77,6 +77,7 @@ impl<K: Ord, S> DotMap<K, S> {
 }
 
 impl<K: Ord, S: DotStore> DotMap<K, S> {
+    /// Returns a map with this one entry, or an empty map if the store is empty.
     pub fn of(key: K, store: S) -> DotMap<K, S> {
         let mut map = DotMap::default();
         if !store.is_empty() {
@@ -85,10 +86,12 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
         map
     }
 
+    /// Returns the store under a key, or `None` if the key has no dots.
     pub fn get(&self, key: &K) -> Option<&S> {
         self.stores[*self.places.get(key)? as usize].as_ref()
     }
 
+    /// Returns the keys in order, each with its store.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &S)> {
         self.entries()
     }

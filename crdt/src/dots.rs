@@ -27,6 +27,7 @@ pub trait DotStore: Clone + Default + Eq {
     /// Joins `other` into this store. `seen` and `seen_by_other` are the contexts of the two sides before the join.
     fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext);
 
+    /// Returns whether the store holds no dot.
     fn is_empty(&self) -> bool {
         self.dots().is_empty()
     }
@@ -58,6 +59,7 @@ pub(crate) fn is_news(dot: &Dot, seen_by_the_side_without: &CausalContext) -> bo
 pub struct DotSet(Dotted<()>);
 
 impl DotSet {
+    /// Returns the set that holds only this dot.
     pub fn of(dot: Dot) -> DotSet {
         DotSet(Dotted::One((dot, ())))
     }
@@ -103,10 +105,12 @@ impl<V> Default for DotFun<V> {
 }
 
 impl<V> DotFun<V> {
+    /// Returns the store that holds only this value, under this dot.
     pub fn of(dot: Dot, value: V) -> DotFun<V> {
         DotFun(Dotted::One((dot, value)))
     }
 
+    /// Returns the values in the order of their dots.
     pub fn values(&self) -> impl Iterator<Item = &V> {
         self.0.entries().iter().map(|(_, value)| value)
     }

@@ -3,10 +3,16 @@ use core::fmt;
 
 use synod_vector_clock::ClockError;
 
+/// The reason why an update was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CrdtError {
     /// An index past the end of a sequence.
-    PastEnd { index: usize, len: usize },
+    PastEnd {
+        /// The position that was asked for, counted from 0.
+        index: usize,
+        /// The number of elements, without deleted ones.
+        len: usize,
+    },
     /// The update cannot get a unique dot or timestamp.
     Clock(ClockError),
 }

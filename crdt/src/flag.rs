@@ -10,14 +10,17 @@ pub struct EnableWinsFlag(DotSet);
 is_a_dot_store!(EnableWinsFlag);
 
 impl EnableWinsFlag {
+    /// Returns the delta that turns the flag on. It wins over a concurrent `disable`.
     pub fn enable(&self, dot: Dot) -> Causal<Self> {
         Causal::delta(EnableWinsFlag(DotSet::of(dot)), self.dots())
     }
 
+    /// Returns the delta that undoes each `enable` that this replica has seen.
     pub fn disable(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }
 
+    /// Returns whether some `enable` has not been undone. A new flag is off.
     pub fn is_enabled(&self) -> bool {
         !self.is_empty()
     }
@@ -29,14 +32,17 @@ pub struct DisableWinsFlag(DotSet);
 is_a_dot_store!(DisableWinsFlag);
 
 impl DisableWinsFlag {
+    /// Returns the delta that undoes each `disable` that this replica has seen.
     pub fn enable(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }
 
+    /// Returns the delta that turns the flag off. It wins over a concurrent `enable`.
     pub fn disable(&self, dot: Dot) -> Causal<Self> {
         Causal::delta(DisableWinsFlag(DotSet::of(dot)), self.dots())
     }
 
+    /// Returns whether every `disable` has been undone. A new flag is on.
     pub fn is_enabled(&self) -> bool {
         self.is_empty()
     }

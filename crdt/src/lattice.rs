@@ -22,6 +22,7 @@ use crate::CrdtError;
 /// A **delta** is a state too, a small one: what an update adds (Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018).
 /// Every update here is applied where it is made, and returns its delta, to be joined everywhere else.
 pub trait Lattice: Clone + Default + Eq {
+    /// Merges a state or a delta into this state, which becomes their least upper bound. Order and repetition do not matter.
     fn join(&mut self, other: &Self);
 
     /// Returns a number that grows with this replica's updates in the state. Returns 0 if the state does not record who made its updates.

@@ -51,18 +51,22 @@ impl<K: Clone + Ord, V: MapValue> ObservedRemoveMap<K, V> {
         delta.within(|value| ObservedRemoveMap(DotMap::of(key, value)))
     }
 
+    /// Returns the delta that removes what this replica has seen under the key. Concurrent updates of the key survive.
     pub fn remove(&self, key: &K) -> Causal<Self> {
         Causal::delta(Self::default(), self.0.dots_at(key))
     }
 
+    /// Returns the delta that removes all that this replica has seen. Concurrent updates survive.
     pub fn clear(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }
 
+    /// Returns the value under a key, or `None` if it is absent or reads like a new, empty value.
     pub fn get(&self, key: &K) -> Option<&V::Store> {
         self.0.get(key).filter(|value| !value.reads_as_new())
     }
 
+    /// Returns the entries that [`get`](Self::get) finds, in the order of their keys.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V::Store)> {
         self.0.iter().filter(|(_, value)| !value.reads_as_new())
     }

@@ -67,6 +67,7 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
         delta
     }
 
+    /// Returns the value with the latest timestamp, or `None` if the register holds no write.
     pub fn get(&self) -> Option<&V> {
         self.written.as_ref().map(|(_, value)| value)
     }
@@ -157,6 +158,7 @@ impl<V: Clone + PartialOrd> LastWrite<V> {
         Causal::delta(LastWrite(DotFun::of(dot, written)), self.dots())
     }
 
+    /// Returns the value with the latest timestamp, or `None` if the register holds no write.
     pub fn get(&self) -> Option<&V> {
         self.last()?.get()
     }
@@ -174,6 +176,7 @@ compares_its_values!(MultiValueRegister);
 is_a_dot_store!(MultiValueRegister<V: Clone + PartialEq>);
 
 impl<V: Clone + PartialEq> MultiValueRegister<V> {
+    /// Returns the delta that replaces all values that this replica has seen. Concurrent writes stay beside the new value.
     pub fn write(&self, value: V, dot: Dot) -> Causal<Self> {
         Causal::delta(MultiValueRegister(DotFun::of(dot, value)), self.dots())
     }

@@ -22,12 +22,14 @@ impl<E: Ord> Default for RemoveWinsSet<E> {
 }
 
 impl<E: Clone + Ord> RemoveWinsSet<E> {
+    /// Returns the delta that adds the element. A concurrent removal wins over it.
     pub fn add(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.dots_of(&element);
         let added = DotMap::of(element, DotSet::of(dot));
         Causal::delta(RemoveWinsSet { added, ..Self::default() }, replaces)
     }
 
+    /// Returns the delta that removes the element. It leaves a tombstone, which wins over concurrent additions.
     pub fn remove(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.dots_of(&element);
         let removed = DotMap::of(element, DotSet::of(dot));
@@ -38,6 +40,7 @@ impl<E: Clone + Ord> RemoveWinsSet<E> {
         [self.added.dots_at(element), self.removed.dots_at(element)].concat()
     }
 
+    /// Returns whether the element was added, and no removal is later or concurrent.
     pub fn contains(&self, element: &E) -> bool {
         self.added.get(element).is_some() && self.removed.get(element).is_none()
     }

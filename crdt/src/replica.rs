@@ -32,7 +32,9 @@ pub use watch::{Watch, converge};
 
 /// A state that can be replicated by messages, the changes that clients make to it, and what they read of it.
 pub trait Document: Lattice + Data {
+    /// An edit that a client can ask for.
     type Change: Data;
+    /// The content that a client sees, without the metadata for merging.
     type Reading: Data;
 
     /// Makes the change as this replica, and returns its delta.
@@ -55,6 +57,7 @@ pub trait Document: Lattice + Data {
         other.clone()
     }
 
+    /// Returns the visible content. Replicas with the same updates return the same.
     fn read(&self) -> Self::Reading;
 }
 
@@ -62,15 +65,20 @@ pub trait Document: Lattice + Data {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Replication {
+    /// State-based: a replica sends the whole document.
     State,
+    /// Delta-state: a replica sends what it has joined since the receiver's last acknowledgement.
     Delta,
+    /// Operation-based: a replica sends single updates, which are delivered in causal order.
     Op,
 }
 
 /// The settings of a replica. All members must have the same ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
+    /// All replicas, this one included.
     pub members: Vec<NodeId>,
+    /// Whether replicas exchange states, deltas or operations.
     pub replication: Replication,
     /// How often a replica sends what others may lack.
     pub exchange_interval: Duration,
@@ -79,6 +87,7 @@ pub struct Config {
 }
 
 impl Config {
+    /// Uses delta-state replication, with an exchange every 50 ms.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Config {
         Config {
             members: members.into_iter().collect(),
@@ -106,7 +115,9 @@ impl Config {
 /// Part of a document, or all of it, with the updates that are in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Known<T> {
+    /// For each replica, the number of its latest update that is included.
     pub updates: VersionVector,
+    /// The content: a whole state, or a delta.
     pub document: T,
 }
 
@@ -120,6 +131,7 @@ impl<T: Lattice> Known<T> {
 /// The durable state of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent<T> {
+    /// The whole document, with the updates that are in it.
     pub known: Known<T>,
     /// Counts the joins, so that others can acknowledge a state by its number.
     pub version: u64,
@@ -128,6 +140,7 @@ pub struct Persistent<T> {
     pub log: Vec<CausalMessage<T>>,
 }
 
+/// One atomic change of [`Persistent`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record<T> {
     /// Something new was joined.
@@ -164,13 +177,21 @@ impl<T: Document> Durable for Persistent<T> {
 pub enum CrdtMessage<T> {
     /// All that the sender joined after what the receiver has acknowledged, up to this version. An empty interval, up to the
     /// acknowledged version, asks a silent member whether it is back.
-    Interval { up_to: u64, part: Known<T> },
+    Interval {
+        /// The sender's [version](Persistent::version) at the end of the interval.
+        up_to: u64,
+        /// The join of the interval's deltas, or the whole state.
+        part: Known<T>,
+    },
     /// The interval up to this version was joined.
     ///
     /// Only the version identifies the interval, and a delayed acknowledgement is still true. An interval is sent after its version is
     /// durable, so no crash gives that number to another state. The acknowledgement is sent after the join is durable. A replica does not
     /// survive a lost disk: it would reuse its versions and dots, and others would rely on updates that it no longer has.
-    Joined { up_to: u64 },
+    Joined {
+        /// Echoes the version of the interval.
+        up_to: u64,
+    },
     /// Updates, each with a version vector of those that come before it.
     Updates(Vec<CausalMessage<T>>),
     /// The sender has these updates. It answers no particular request: it leaves after the updates are durable, and so stays true as
@@ -192,18 +213,23 @@ impl<T: Document> Message for CrdtMessage<T> {
     }
 }
 
+/// A client's request. The replica answers it without asking any other.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request<C> {
+    /// Edits the document.
     Change(C),
+    /// Asks for the local content, which may lack the latest updates of other replicas.
     Read,
 }
 
+/// The answer to a [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Response<R> {
     /// The change took effect here, and will everywhere.
     Changed,
     /// The current value at this replica.
     Reading(R),
+    /// The change was not possible for this reason, and the document is as it was.
     Refused(String),
 }
 
@@ -212,24 +238,41 @@ pub enum Response<R> {
 pub enum CrdtEvent {
     /// A client changed the document here.
     #[event(action = "Change")]
-    Changed { update: u64 },
+    Changed {
+        /// The number of this update among the replica's own.
+        update: u64,
+    },
     /// An interval from this member had new updates.
     #[event(action = "HandleInterval")]
-    Learned { from: NodeId },
+    Learned {
+        /// The sender of the message.
+        from: NodeId,
+    },
     /// Updates from this member were delivered, each after its causes.
-    Delivered { from: NodeId },
+    Delivered {
+        /// The sender of the message.
+        from: NodeId,
+    },
     /// A message from this member was refused.
-    Refused { from: NodeId, why: String },
+    Refused {
+        /// The sender of the message.
+        from: NodeId,
+        /// What was wrong with the message.
+        why: String,
+    },
 }
 
+/// A replica's timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
+    /// Fires after [`Config::exchange_interval`], to send what other members may lack.
     Exchange,
 }
 
 /// The part of a replica's state that is shown in traces and to observers: the updates that it has.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// For each replica, the number of its latest update that is included.
     pub updates: VersionVector,
 }
 
@@ -250,6 +293,7 @@ enum Exchange<T> {
 }
 
 impl<T: Document> Replica<T> {
+    /// Returns the local document, with the updates that are in it.
     pub fn known(&self) -> &Known<T> {
         &self.disk.known
     }

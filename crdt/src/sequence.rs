@@ -70,6 +70,7 @@ pub trait Rule: Clone + Debug + Default + Eq {
     fn place(left: Option<ElementId>, right: Option<ElementId>, hangs_right_of_left: bool) -> Place;
 }
 
+/// The rule of the Replicated Growable Array: a new element is a right child of its left neighbour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct RgaRule;
 
@@ -79,6 +80,8 @@ impl Rule for RgaRule {
     }
 }
 
+/// The rule of Fugue: a new element is the right child of its left neighbour if that has none, and else the left child of its right
+/// neighbour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct FugueRule;
 
@@ -262,6 +265,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         CrdtError::PastEnd { index, len: self.len() }
     }
 
+    /// Returns the elements from first to last, without deleted ones.
     pub fn iter(&self) -> impl Iterator<Item = &V> {
         self.order
             .iter()
@@ -269,10 +273,12 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
             .filter_map(|(id, _)| self.elements[&id].value.as_ref())
     }
 
+    /// Returns the number of elements, without deleted ones.
     pub fn len(&self) -> usize {
         self.order.len()
     }
 
+    /// Returns whether no element is visible. Tombstones may remain.
     pub fn is_empty(&self) -> bool {
         self.iter().next().is_none()
     }

@@ -22,6 +22,7 @@ impl<E: Ord> Default for TwoPhaseSet<E> {
 }
 
 impl<E: Clone + Ord> TwoPhaseSet<E> {
+    /// Adds the element here, and returns the delta for the other replicas. An element that was ever removed stays removed.
     pub fn add(&mut self, element: E) -> TwoPhaseSet<E> {
         let delta = TwoPhaseSet { added: BTreeSet::from([element]), ..Self::default() };
         self.join(&delta);
@@ -35,6 +36,7 @@ impl<E: Clone + Ord> TwoPhaseSet<E> {
         delta
     }
 
+    /// Returns the elements that were added and never removed, in order.
     pub fn iter(&self) -> impl Iterator<Item = &E> {
         self.added.difference(&self.removed)
     }
@@ -56,19 +58,23 @@ pub struct AddWinsSet<E: Ord>(DotMap<E, DotSet>);
 is_a_dot_store!(AddWinsSet<E: Clone + Ord>);
 
 impl<E: Clone + Ord> AddWinsSet<E> {
+    /// Returns the delta that adds the element. It wins over a concurrent removal.
     pub fn add(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.0.dots_at(&element);
         Causal::delta(AddWinsSet(DotMap::of(element, DotSet::of(dot))), replaces)
     }
 
+    /// Returns the delta that undoes the additions of the element that this replica has seen. Concurrent additions survive.
     pub fn remove(&self, element: &E) -> Causal<Self> {
         Causal::delta(Self::default(), self.0.dots_at(element))
     }
 
+    /// Returns the delta that undoes all additions that this replica has seen. Concurrent additions survive.
     pub fn clear(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }
 
+    /// Returns whether some addition of the element has not been undone.
     pub fn contains(&self, element: &E) -> bool {
         self.0.get(element).is_some()
     }
@@ -83,6 +89,7 @@ impl<E: Clone + Ord> AddWinsSet<E> {
         self.0.len()
     }
 
+    /// Returns whether the set has no elements.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

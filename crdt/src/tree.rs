@@ -17,8 +17,11 @@ use crate::{CrdtError, Lattice};
 /// that represents the trash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Move<N, L> {
+    /// The node that moves, with its subtree.
     pub child: N,
+    /// The node directly above it after the move.
     pub parent: N,
+    /// The child's metadata in its new place, such as a file name.
     pub label: L,
 }
 
@@ -112,6 +115,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         self.places.get(child).map(|(parent, label)| (parent, label))
     }
 
+    /// Returns the nodes directly under `parent` in order, with their labels. It scans the whole tree.
     pub fn children(&self, parent: &N) -> impl Iterator<Item = (&N, &L)> {
         let places = self.places.iter().filter(move |(_, (other, _))| other == parent);
         places.map(|(child, (_, label))| (child, label))
