@@ -11,9 +11,11 @@ use crate::{ClockError, Dot, ProcessId, VersionVector};
 /// A broadcast message, with a clock of the messages that its sender had delivered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct CausalMessage<M> {
+    /// The process that broadcast the message, even if another relayed it.
     pub from: ProcessId,
     /// Counts messages. The sender's own counter is this message's number.
     pub clock: VersionVector,
+    /// The application's payload.
     pub body: M,
 }
 

@@ -18,6 +18,7 @@ pub struct CausalContext {
 }
 
 impl CausalContext {
+    /// Returns whether this event has been seen.
     pub fn contains(&self, dot: Dot) -> bool {
         self.up_to.contains(dot) || self.beyond.contains(&dot)
     }
@@ -49,6 +50,7 @@ impl CausalContext {
         }
     }
 
+    /// Records an event as seen. Earlier events of its process may still be missing.
     pub fn insert(&mut self, dot: Dot) {
         if self.contains(dot) {
             return;

@@ -11,6 +11,7 @@ use crate::{ClockError, ProcessId};
 /// A process without an entry counts 0, so a clock need not know beforehand who takes part. Counters never fall. Equal counters
 /// are equal values, however they came about.
 pub trait Counters: Clone + Debug + Default + Eq + Hash {
+    /// Returns the counter of a process, or 0 if it has none.
     fn get(&self, process: ProcessId) -> u64;
 
     /// Makes the counter at least `to`.
@@ -238,6 +239,7 @@ macro_rules! is_of_counters {
                 $crate::counters::from_entries(counters).map($clock)
             }
 
+            /// Returns the counter of a process, or 0 if it has none.
             pub fn get(&self, process: ProcessId) -> u64 {
                 self.0.get(process)
             }
@@ -247,6 +249,7 @@ macro_rules! is_of_counters {
                 self.0.iter()
             }
 
+            /// Returns whether each clock counts an event that the other lacks. Equal clocks are not concurrent.
             pub fn is_concurrent_with(&self, other: &Self) -> bool {
                 self.partial_cmp(other).is_none()
             }

@@ -22,7 +22,12 @@ pub enum DecodeError {
     /// The checksum does not match.
     Damaged,
     /// The bytes encode a clock of another kind.
-    OtherKind { expected: u8, found: u8 },
+    OtherKind {
+        /// The [`Encoded::KIND`] of the type that was asked for.
+        expected: u8,
+        /// The first byte of the input.
+        found: u8,
+    },
     /// The checksum matches, but the content is invalid.
     Malformed(&'static str),
 }
@@ -57,6 +62,7 @@ pub trait Encoded: Sized {
     /// The same errors as [`from_bytes`](Encoded::from_bytes).
     fn read(input: &mut Reader<'_>) -> Result<Self, DecodeError>;
 
+    /// Encodes the clock: one byte for its kind, the content, and a 16-bit checksum.
     fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = alloc::vec![Self::KIND];
         self.write(&mut bytes);

@@ -3,18 +3,35 @@ use core::fmt;
 
 use crate::{Dot, ProcessId, Timestamp};
 
+/// The reason why an operation on a clock or a causal buffer was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClockError {
     /// A local or received counter is at its maximum.
     Exhausted,
     /// The process number is too large for a dense clock, which has an entry for each lower number.
-    NoPlace { process: ProcessId, places: u64 },
+    NoPlace {
+        /// The process that was refused.
+        process: ProcessId,
+        /// The most entries that a dense clock may have.
+        places: u64,
+    },
     /// A received timestamp, or the own wall clock, is too far ahead to be right.
-    AheadOfWallClock { by_ms: u64, most_ms: u64 },
+    AheadOfWallClock {
+        /// How far ahead it is, in milliseconds.
+        by_ms: u64,
+        /// The largest lead that is tolerated, in milliseconds.
+        most_ms: u64,
+    },
     /// The wall clock shows a time that no timestamp can hold, thousands of years from now.
-    NoSuchTime { wall_ms: u64 },
+    NoSuchTime {
+        /// The reading of the wall clock, in milliseconds.
+        wall_ms: u64,
+    },
     /// The timestamp could be issued again after a restart. Persist a higher bound first.
-    BoundNotWritten { next: Timestamp },
+    BoundNotWritten {
+        /// The timestamp that the bound has to cover.
+        next: Timestamp,
+    },
     /// Two stamps own the same part of the interval, so they come from one that was copied and not forked.
     OverlappingIds,
     /// A stamp without an id, as `peek` gives it, counts no events.
@@ -22,13 +39,25 @@ pub enum ClockError {
     /// An id was forked so often that its tree is too deep.
     TooDeep,
     /// This process is not among the members.
-    NotAMember { process: ProcessId },
+    NotAMember {
+        /// The process that was refused.
+        process: ProcessId,
+    },
     /// A message whose clock does not count the message itself.
-    Uncounted { process: ProcessId },
+    Uncounted {
+        /// The sender of the message.
+        process: ProcessId,
+    },
     /// Two different messages, or writes, have one name: a number is used by two processes, or by one that lost its state.
-    UsedTwice { dot: Dot },
+    UsedTwice {
+        /// The id that both claim.
+        dot: Dot,
+    },
     /// The buffer has no room for another message that waits for earlier ones.
-    BufferFull { most: usize },
+    BufferFull {
+        /// The capacity of the buffer, in messages.
+        most: usize,
+    },
 }
 
 impl fmt::Display for ClockError {

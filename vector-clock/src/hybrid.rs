@@ -32,10 +32,12 @@ impl Timestamp {
         }
     }
 
+    /// Returns the physical part in milliseconds: l in the paper.
     pub fn millis(self) -> u64 {
         self.0 >> LOGICAL_BITS
     }
 
+    /// Returns the counter that orders timestamps with the same physical part: c in the paper.
     pub fn logical(self) -> u16 {
         self.0 as u16
     }

@@ -12,7 +12,9 @@ use crate::{ClockError, ProcessId};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LamportStamp {
     // The order of the fields is the order of stamps.
+    /// The value of the logical clock at the event: C(a) in the paper.
     pub time: u64,
+    /// Where the event happened. It breaks ties between equal times.
     pub process: ProcessId,
 }
 
@@ -23,6 +25,7 @@ pub struct LamportClock {
 }
 
 impl LamportClock {
+    /// Returns a clock at time 0. No other clock may use the same `process`.
     pub fn new(process: ProcessId) -> LamportClock {
         LamportClock { latest: LamportStamp { time: 0, process } }
     }

@@ -19,7 +19,9 @@ impl fmt::Display for ProcessId {
 /// The id of an event: the `counter`-th of `process`, counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Dot {
+    /// Where the event happened.
     pub process: ProcessId,
+    /// The event's position among those of its process, from 1.
     pub counter: u64,
 }
 

@@ -16,6 +16,7 @@ pub struct StabilityTracker {
 }
 
 impl StabilityTracker {
+    /// Returns a tracker in which none of these members is known to have seen anything.
     pub fn new(members: impl IntoIterator<Item = ProcessId>) -> StabilityTracker {
         StabilityTracker {
             members: members.into_iter().map(|member| (member, VersionVector::default())).collect(),
@@ -44,6 +45,7 @@ impl StabilityTracker {
         members.fold(first, |stable, member| stable.meet(member))
     }
 
+    /// Returns whether every member is known to have seen this event. Without members, no event is stable.
     pub fn is_stable(&self, dot: Dot) -> bool {
         !self.members.is_empty() && self.members.values().all(|member| member.contains(dot))
     }
@@ -53,6 +55,7 @@ impl StabilityTracker {
         self.members.get(&member)
     }
 
+    /// Returns each member with the events that it is known to have seen.
     pub fn members(&self) -> impl Iterator<Item = (ProcessId, &VersionVector)> {
         self.members.iter().map(|(member, known)| (*member, known))
     }

@@ -56,6 +56,7 @@ impl<C: Counters> VersionVector<C> {
         self.0.raise(dot.process, dot.counter)
     }
 
+    /// Returns whether the vector covers this update: its counter for that process is at least the dot's.
     pub fn contains(&self, dot: Dot) -> bool {
         dot.counter <= self.get(dot.process)
     }
