@@ -10,6 +10,7 @@ use synod_protocol::NodeId;
 pub struct Config {
     /// The paper's master.
     pub coordinator: NodeId,
+    /// The nodes that run tasks. The coordinator must not be among them.
     pub workers: Vec<NodeId>,
     /// The time between two heartbeats of a worker.
     pub heartbeat_interval: Duration,
@@ -26,6 +27,7 @@ pub struct Config {
 }
 
 impl Config {
+    /// Returns the settings for these nodes, with default timeouts.
     pub fn new(coordinator: NodeId, workers: impl IntoIterator<Item = NodeId>) -> Config {
         let ms = Duration::from_millis;
         Config {
@@ -74,9 +76,13 @@ fn around(interval: Duration) -> Range<Duration> {
 /// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ConfigError {
+    /// `workers` is empty.
     NoWorkers,
+    /// The coordinator is listed in `workers`.
     CoordinatorWorks,
+    /// `heartbeat_interval` is zero, or not shorter than `lease`.
     LeaseTooShort,
+    /// `work` is an empty range.
     NoTimeToWork,
 }
 

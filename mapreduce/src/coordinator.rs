@@ -29,6 +29,7 @@ pub(crate) struct Leased {
     pub(crate) heartbeats: u32,
 }
 
+/// The timers of the coordinator and of a worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// This worker's lease has expired.
@@ -43,9 +44,11 @@ pub enum Timer {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Response<O: synod_protocol::Data> {
+    /// All tasks are committed. These are the job's results.
     Finished(Shared<Finished<O>>),
     /// The job was rejected, because it has more tasks than this.
     TooManyTasks {
+        /// The limit, [`MOST_TASKS`].
         most: u64,
     },
 }
@@ -163,6 +166,7 @@ impl<J: Job> Node for Coordinator<J> {
 }
 
 impl<J: Job> Coordinator<J> {
+    /// Returns the durable state: the open jobs, and the progress of their tasks.
     pub fn ledger(&self) -> &Ledger<J> {
         &self.ledger
     }

@@ -25,37 +25,53 @@ pub const KILLS: u32 = 2;
 pub enum Record<J: Job> {
     /// A worker started a new incarnation. It is the only record that workers write.
     Booted,
+    /// The coordinator opened a job. All its tasks are idle.
     Accepted {
+        /// The call to answer when the job finishes.
         caller: Caller,
+        /// The input and the program, as the client submitted them.
         job: Shared<J>,
     },
+    /// A task is in progress at a worker, under a new attempt number.
     Assigned {
+        /// Identifies this execution of the task.
         attempt: Attempt,
+        /// The task that the attempt executes.
         task: TaskId,
+        /// The incarnation of the worker that was given the attempt.
         worker: WorkerId,
     },
     /// The task is done, by this attempt and no other. If it was the last one of its job, the job is over.
     Committed {
+        /// Identifies this execution of the task.
         attempt: Attempt,
+        /// The result of a reduce task. A map task has none.
         output: Option<J::Output>,
+        /// What the attempt counted (§4.9). Only committed attempts add to the job's totals.
         counters: Counters,
     },
     /// A record killed the attempt.
     Killed {
+        /// Identifies this execution of the task.
         attempt: Attempt,
+        /// The input on which the user's function failed.
         record: BadRecord,
     },
     /// The attempt is cancelled.
     Revoked {
+        /// Identifies this execution of the task.
         attempt: Attempt,
     },
     /// The job is abandoned before it started.
     GivenUp {
+        /// The number that the coordinator gave the job.
         job: JobId,
     },
     /// The worker is declared dead, and its attempts are aborted. With `regions`, the output of its map tasks is lost as well.
     Lost {
+        /// The incarnation that is considered dead.
         worker: WorkerId,
+        /// Whether its completed map tasks must run again.
         regions: bool,
     },
 }
@@ -81,7 +97,9 @@ pub type Outcome<J> = Shared<Finished<<J as Job>::Output>>;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct OpenJob<J: Job> {
+    /// The call to answer when the job finishes.
     pub caller: Caller,
+    /// The input and the program, as the client submitted them.
     pub job: Shared<J>,
     maps: Vec<Task<J>>,
     reduces: Vec<Task<J>>,
@@ -102,7 +120,9 @@ struct Task<J: Job> {
 /// A task and the worker that runs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Assignment {
+    /// The task that the attempt executes.
     pub task: TaskId,
+    /// The incarnation of the worker that was given the attempt.
     pub worker: WorkerId,
 }
 
@@ -208,6 +228,7 @@ impl<J: Job> Ledger<J> {
         self.jobs.iter().map(|(id, job)| (*id, job))
     }
 
+    /// Returns a job, or `None` if it is over or unknown.
     pub fn job(&self, id: JobId) -> Option<&OpenJob<J>> {
         self.jobs.get(&id)
     }
@@ -247,6 +268,7 @@ impl<J: Job> Ledger<J> {
         self.in_progress.iter().map(|(attempt, assignment)| (*attempt, *assignment))
     }
 
+    /// Returns the task and the worker of an attempt, or `None` if it is not in progress.
     pub fn assignment(&self, attempt: Attempt) -> Option<Assignment> {
         self.in_progress.get(&attempt).copied()
     }

@@ -11,11 +11,14 @@ use crate::{
 /// A node of a cluster that runs jobs of type `W`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum MapReduce<W: Work> {
+    /// The paper's master, which assigns tasks and tracks their progress.
     Coordinator(Coordinator<W>),
+    /// A node that runs map and reduce tasks.
     Worker(Worker<W>),
 }
 
 impl<W: Work> MapReduce<W> {
+    /// Returns the coordinator's state, or `None` on a worker.
     pub fn coordinator(&self) -> Option<&Coordinator<W>> {
         match self {
             MapReduce::Coordinator(coordinator) => Some(coordinator),
@@ -23,6 +26,7 @@ impl<W: Work> MapReduce<W> {
         }
     }
 
+    /// Returns the worker's state, or `None` on the coordinator.
     pub fn worker(&self) -> Option<&Worker<W>> {
         match self {
             MapReduce::Worker(worker) => Some(worker),

@@ -15,6 +15,7 @@ use crate::{BadRecord, Counters, Job, Work};
 /// Some lines of text, cut into splits, and what to do with them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TextJob {
+    /// Selects the map and reduce functions.
     pub program: Program,
     /// A record is a line.
     pub splits: Vec<Vec<String>>,

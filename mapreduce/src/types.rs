@@ -14,10 +14,13 @@ pub struct JobId(pub u64);
 #[serde(transparent)]
 pub struct Attempt(pub u64);
 
+/// The kind of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
+    /// Turns one split of the input into intermediate pairs, partitioned by key.
     Map,
+    /// Merges the values of each key in one partition.
     Reduce,
 }
 
@@ -31,15 +34,20 @@ impl Phase {
 /// Identifies a task. Map task 0 reads the first split of the input, and reduce task 0 the first partition of the keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TaskId {
+    /// The job that the task belongs to.
     pub job: JobId,
+    /// Whether it is a map or a reduce task.
     pub phase: Phase,
+    /// The number of its split or partition, counted from 0.
     pub number: u32,
 }
 
 /// One incarnation of a worker. A restart loses the output of its map tasks, so each incarnation counts as a separate worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct WorkerId {
+    /// The worker's address, which a restart does not change.
     pub node: NodeId,
+    /// The worker's incarnation number, which counts its boots.
     pub life: u64,
 }
 

@@ -115,6 +115,7 @@ impl<W: Work> Node for Worker<W> {
 }
 
 impl<W: Work> Worker<W> {
+    /// Returns the incarnation number, which counts this worker's boots.
     pub fn life(&self) -> u64 {
         self.ledger.life
     }
