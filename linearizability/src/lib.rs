@@ -41,6 +41,8 @@
 //! ```
 //!
 //! [`transactions`] finds the isolation level of transactions on several objects.
+#![warn(missing_docs)]
+
 pub use synod_linearizability_core::{
     Alarm, Call, Checked, Model, Monitor, Options, OrderError, PendingCall, Recorder, Rejection, check,
     check_how_far, check_model, generate, html, model, verify, verify_model,

@@ -69,6 +69,7 @@ pub struct PendingCall<O = Op, R = Output>(Recorder<O, R>, usize);
 #[error("{explanation}")]
 #[non_exhaustive]
 pub struct Rejection {
+    /// The violation, or the reason why there is no verdict, as plain text.
     pub explanation: String,
     /// The page of [`html::write`]. It is empty if the checker could not take the history.
     pub html: String,

@@ -132,12 +132,15 @@ impl FromStr for DataType {
 pub struct DataTypes(u16);
 
 impl DataTypes {
+    /// Every data type, including those of stores.
     pub const ALL: DataTypes = DataTypes((1 << (DataType::ALL.len() + DataType::OF_STORES.len())) - 1);
 
+    /// Returns the set of exactly these types.
     pub fn of(types: &[DataType]) -> Self {
         DataTypes(types.iter().fold(0, |set, data_type| set | 1 << *data_type as u16))
     }
 
+    /// Returns whether the type is in the set.
     pub fn contains(self, data_type: DataType) -> bool {
         self.0 >> data_type as u16 & 1 == 1
     }
@@ -146,6 +149,7 @@ impl DataTypes {
         DataTypes(self.0 & other.0)
     }
 
+    /// Returns whether the set has no type.
     pub fn is_empty(self) -> bool {
         self.0 == 0
     }

@@ -10,9 +10,11 @@ use crate::{Output, function::Function, hash::FastMap, sort};
 /// What a word says about its operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Meaning {
+    /// The operation completed, and its result counts.
     Ok,
     /// The operation had no effect, and its client learned nothing.
     Fail,
+    /// The operation may or may not have taken effect, as after a timeout.
     Unknown,
     /// A read found no value, or the condition of an operation was false.
     NotFound,
@@ -37,7 +39,9 @@ impl Meaning {
 /// A word with the meaning that the user gives it, as in `ACK=ok`.
 #[derive(Clone, Debug)]
 pub struct Definition {
+    /// The status in the history, such as `ACK`.
     pub word: String,
+    /// What that status says about an operation.
     pub meaning: Meaning,
 }
 
@@ -123,15 +127,20 @@ pub(super) fn is_bare_failure(word: &str) -> bool {
 pub enum Evidence<'a> {
     /// No word did: the operation has a response, or lacks one.
     Response,
+    /// A status word with a known meaning.
     Word(&'a str),
+    /// A status word that is neither built in nor defined by the user.
     Unfamiliar(&'a str),
 }
 
 /// How an operation ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Ending {
+    /// The operation completed, and its result counts.
     Succeeded,
+    /// The operation is known to have had no effect.
     Failed,
+    /// The operation may or may not have taken effect, as after a timeout.
     Unknown,
 }
 
@@ -150,8 +159,11 @@ impl Outcome {
 pub struct Count {
     /// It is empty for [`Evidence::Response`].
     pub word: String,
+    /// How many operations ended with this word.
     pub operations: usize,
+    /// The line of the input that has the first of them.
     pub first_line: usize,
+    /// Whether the word is neither built in nor defined by the user.
     pub is_unfamiliar: bool,
 }
 
@@ -160,6 +172,7 @@ pub struct Count {
 pub struct Tally([FastMap<String, Count>; 3]);
 
 impl Tally {
+    /// Counts the operation on this line, under its ending and the word that decided it.
     pub fn add(&mut self, line: usize, ending: Ending, evidence: Evidence<'_>) {
         let (word, is_unfamiliar) = match evidence {
             Evidence::Response => ("", false),
@@ -189,6 +202,7 @@ impl Tally {
         counts
     }
 
+    /// Returns whether no operation was counted.
     pub fn is_empty(&self) -> bool {
         self.0.iter().all(FastMap::is_empty)
     }
