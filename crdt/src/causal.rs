@@ -56,6 +56,7 @@ impl<S: DotStore> TryFrom<Written<S>> for Causal<S> {
 
 impl<S: DotStore> Causal<S> {
     /// Returns the delta of an update that adds the data in `store`, and removes what was stored under the dots in `replaces`.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn delta(store: S, replaces: impl IntoIterator<Item = Dot>) -> Causal<S> {
         let context = store.dots().into_iter().chain(replaces).collect();
         Causal { store, context }
@@ -90,6 +91,7 @@ impl<S: DotStore> Causal<S> {
     ///
     /// # Errors
     /// The same as [`update`](Causal::update).
+    #[must_use = "this only returns a delta: `join` it, or call `update` instead"]
     pub fn prepare(
         &self,
         replica: ProcessId,

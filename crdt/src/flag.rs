@@ -11,11 +11,13 @@ is_a_dot_store!(EnableWinsFlag);
 
 impl EnableWinsFlag {
     /// Returns the delta that turns the flag on. It wins over a concurrent `disable`.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn enable(&self, dot: Dot) -> Causal<Self> {
         Causal::delta(EnableWinsFlag(DotSet::of(dot)), self.dots())
     }
 
     /// Returns the delta that undoes each `enable` that this replica has seen.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn disable(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }
@@ -33,11 +35,13 @@ is_a_dot_store!(DisableWinsFlag);
 
 impl DisableWinsFlag {
     /// Returns the delta that undoes each `disable` that this replica has seen.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn enable(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }
 
     /// Returns the delta that turns the flag off. It wins over a concurrent `enable`.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn disable(&self, dot: Dot) -> Causal<Self> {
         Causal::delta(DisableWinsFlag(DotSet::of(dot)), self.dots())
     }

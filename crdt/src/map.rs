@@ -42,6 +42,7 @@ impl<V: DotStore> MapValue for V {
 
 impl<K: Clone + Ord, V: MapValue> ObservedRemoveMap<K, V> {
     /// Changes the value of the key. A key that is not there has an empty value.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn update(&self, key: K, change: impl FnOnce(&V::Store) -> Causal<V::Store>) -> Causal<Self> {
         // A hidden value may still record removals.
         let delta = match self.0.get(&key) {
@@ -52,11 +53,13 @@ impl<K: Clone + Ord, V: MapValue> ObservedRemoveMap<K, V> {
     }
 
     /// Returns the delta that removes what this replica has seen under the key. Concurrent updates of the key survive.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn remove(&self, key: &K) -> Causal<Self> {
         Causal::delta(Self::default(), self.0.dots_at(key))
     }
 
     /// Returns the delta that removes all that this replica has seen. Concurrent updates survive.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn clear(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }

@@ -145,11 +145,13 @@ impl<V: Clone + PartialOrd> MapValue for LastWriterWins<V> {
 
 impl<V: Clone + PartialOrd> LastWrite<V> {
     /// Writes after everything that this replica has seen.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write(&self, value: V, dot: Dot) -> Causal<Self> {
         self.write_now(value, dot, Timestamp::default())
     }
 
     /// Writes at this wall-clock time, or just after the current value, whichever is later.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write_now(&self, value: V, dot: Dot, now: Timestamp) -> Causal<Self> {
         // This replaces all local values, whatever their timestamps. The timestamp decides only between concurrent writes.
         let latest = self.last().and_then(LastWriterWins::stamp).map_or(0, |stamp| stamp.time);
@@ -177,6 +179,7 @@ is_a_dot_store!(MultiValueRegister<V: Clone + PartialEq>);
 
 impl<V: Clone + PartialEq> MultiValueRegister<V> {
     /// Returns the delta that replaces all values that this replica has seen. Concurrent writes stay beside the new value.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write(&self, value: V, dot: Dot) -> Causal<Self> {
         Causal::delta(MultiValueRegister(DotFun::of(dot, value)), self.dots())
     }

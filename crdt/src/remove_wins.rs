@@ -23,6 +23,7 @@ impl<E: Ord> Default for RemoveWinsSet<E> {
 
 impl<E: Clone + Ord> RemoveWinsSet<E> {
     /// Returns the delta that adds the element. A concurrent removal wins over it.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn add(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.dots_of(&element);
         let added = DotMap::of(element, DotSet::of(dot));
@@ -30,6 +31,7 @@ impl<E: Clone + Ord> RemoveWinsSet<E> {
     }
 
     /// Returns the delta that removes the element. It leaves a tombstone, which wins over concurrent additions.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn remove(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.dots_of(&element);
         let removed = DotMap::of(element, DotSet::of(dot));

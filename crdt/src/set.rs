@@ -59,17 +59,20 @@ is_a_dot_store!(AddWinsSet<E: Clone + Ord>);
 
 impl<E: Clone + Ord> AddWinsSet<E> {
     /// Returns the delta that adds the element. It wins over a concurrent removal.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn add(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.0.dots_at(&element);
         Causal::delta(AddWinsSet(DotMap::of(element, DotSet::of(dot))), replaces)
     }
 
     /// Returns the delta that undoes the additions of the element that this replica has seen. Concurrent additions survive.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn remove(&self, element: &E) -> Causal<Self> {
         Causal::delta(Self::default(), self.0.dots_at(element))
     }
 
     /// Returns the delta that undoes all additions that this replica has seen. Concurrent additions survive.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn clear(&self) -> Causal<Self> {
         Causal::delta(Self::default(), self.dots())
     }

@@ -2,6 +2,7 @@
 mod at_once;
 mod bad_input;
 mod dialogues;
+mod discarded_delta_warns;
 mod large;
 mod laws;
 mod news;
