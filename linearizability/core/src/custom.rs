@@ -39,7 +39,8 @@ pub struct Call<Op, Output> {
 /// Checks whether calls are linearizable with respect to a model. The verdict identifies operations by their indices in `calls`.
 ///
 /// ```
-/// use synod_linearizability_core::{Call, Model, Options, Verdict, check_model, verify_model};
+/// # use synod_linearizability_core as synod_linearizability;
+/// use synod_linearizability::{Call, Model, Options, Verdict, check_model, verify_model};
 ///
 /// /// Allocates numbers below 3, in any order.
 /// struct Pool;
@@ -65,7 +66,7 @@ pub struct Call<Op, Output> {
 /// let twice = [take(1, 0, 2), take(2, 5, 2)];
 /// let verdict = check_model(&Pool, &twice, &Options::default())?;
 /// assert!(matches!(verdict, Verdict::NotLinearizable(violation) if violation.stuck == 1));
-/// # Ok::<(), synod_linearizability_core::HistoryError>(())
+/// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
 ///
 /// # Errors

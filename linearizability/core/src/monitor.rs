@@ -17,7 +17,8 @@ use watch::Watch;
 /// An online linearizability checker, which takes calls and responses one at a time.
 ///
 /// ```
-/// use synod_linearizability_core::{DataType, Monitor, Op, Output};
+/// # use synod_linearizability_core as synod_linearizability;
+/// use synod_linearizability::{DataType, Monitor, Op, Output};
 ///
 /// let mut monitor = Monitor::new(DataType::Register);
 /// monitor.call(1, None, Op::Write(5.into()))?;
@@ -27,7 +28,7 @@ use watch::Watch;
 /// let alarm = monitor.returned(2, Output::Null)?.expect("once seen, a value is not lost");
 /// assert_eq!(alarm.event, 5);
 /// assert_eq!(alarm.to_string(), "event 5: client 2: read returned null, but every valid order gives 5");
-/// # Ok::<(), synod_linearizability_core::HistoryError>(())
+/// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
 #[derive(Debug)]
 pub struct Monitor {

@@ -52,8 +52,9 @@ impl Options {
     /// Returns the same bounds with the time that is left since a moment, for several checks that share one timeout.
     ///
     /// ```
+    /// # use synod_linearizability_core as synod_linearizability;
     /// use std::time::{Duration, Instant};
-    /// use synod_linearizability_core::Options;
+    /// use synod_linearizability::Options;
     ///
     /// let (options, since) = (Options::default().timeout(Duration::from_secs(10)), Instant::now());
     /// // Run the first check here. The second gets the remaining time.

@@ -14,7 +14,8 @@ use crate::{
 /// [`PendingCall`]: the request may still take effect. At the end, call [`check`](Self::check).
 ///
 /// ```
-/// # use synod_linearizability_core::{Op, Options, Output, Recorder, Value};
+/// # use synod_linearizability_core as synod_linearizability;
+/// use synod_linearizability::{Op, Options, Output, Recorder, Value};
 /// use std::{sync::Mutex, thread};
 ///
 /// let register = Mutex::new(None); // the system under test

@@ -7,7 +7,8 @@ use std::{fmt, str::FromStr};
 /// By default, registers and containers start empty, and counters start at 0.
 ///
 /// ```
-/// # use synod_linearizability_histories::{DataType, History, Op, Operation, Output};
+/// # use synod_linearizability_histories as synod_linearizability;
+/// use synod_linearizability::{DataType, History, Op, Operation, Output};
 /// let enqueue = Operation::called(1, 10, Op::Enq(5.into())).returned(20, Output::Null);
 /// assert_eq!(History::new([enqueue]).unwrap().data_type(), DataType::Queue);
 /// assert_eq!("kv".parse(), Ok(DataType::KeyValue));

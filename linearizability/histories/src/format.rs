@@ -98,8 +98,9 @@ impl Format {
     /// none.
     ///
     /// ```
+    /// # use synod_linearizability_histories as synod_linearizability;
     /// let table = "client,op,key,value,start,end,region\nc1,put,x,1,0.1,0.2,eu\n";
-    /// assert_eq!(synod_linearizability_histories::Format::unread_columns(table), ["region"]);
+    /// assert_eq!(synod_linearizability::Format::unread_columns(table), ["region"]);
     /// ```
     pub fn unread_columns(text: &str) -> Vec<String> {
         let text = text.trim_start_matches('\u{feff}');
@@ -188,13 +189,14 @@ impl History {
     /// Reads a history in any of the formats.
     ///
     /// ```
-    /// use synod_linearizability_histories::{Format, History, ReadOptions};
+    /// # use synod_linearizability_histories as synod_linearizability;
+    /// use synod_linearizability::{Format, History, ReadOptions};
     ///
     /// let log = "INFO  jepsen.util - 0\t:invoke\t:write\t3\nINFO  jepsen.util - 0\t:ok\t:write\t3\n";
     /// assert_eq!(Format::of(log), Format::Etcd);
     /// let history = History::read(log, &ReadOptions::default())?;
     /// assert_eq!(history.operation(0).to_string(), "client 0: write(3) → null [1, 2]");
-    /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
+    /// # Ok::<(), synod_linearizability::HistoryError>(())
     /// ```
     pub fn read(text: &str, options: &ReadOptions) -> Result<History, HistoryError> {
         Self::read_into(options.builder(), text, options)

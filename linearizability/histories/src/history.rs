@@ -111,14 +111,15 @@ impl History {
     /// Creates a history from operations in memory.
     ///
     /// ```
-    /// use synod_linearizability_histories::{History, Op, Operation, Output};
+    /// # use synod_linearizability_histories as synod_linearizability;
+    /// use synod_linearizability::{History, Op, Operation, Output};
     ///
     /// let history = History::new([
     ///     Operation::called(1, 0, Op::Put(7.into())).on("x").returned(10, Output::Null),
     ///     Operation::called(2, 5, Op::Get).on("x").returned(6, Output::Value(7.into())),
     /// ])?;
     /// assert_eq!(history.len(), 2);
-    /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
+    /// # Ok::<(), synod_linearizability::HistoryError>(())
     /// ```
     pub fn new(operations: impl IntoIterator<Item = Operation>) -> Result<Self, HistoryError> {
         let mut builder = HistoryBuilder::default();

@@ -9,7 +9,8 @@ use crate::Value;
 /// whose documentation names no result returns [`Output::Null`].
 ///
 /// ```
-/// # use synod_linearizability_histories::{Op, Operation, Output};
+/// # use synod_linearizability_histories as synod_linearizability;
+/// use synod_linearizability::{Op, Operation, Output};
 /// // Client 1 puts 5 under the key "x", from time 10 to time 20.
 /// let put = Operation::called(1, 10, Op::Put(5.into())).on("x").returned(20, Output::Null);
 /// let swap = Operation::called(2, 15, Op::cas(5, 6)).on("x").returned(30, Output::Bool(true));
@@ -132,7 +133,8 @@ impl fmt::Display for Op {
 /// The response to an [`Op`]. A call that timed out has no output at all, which differs from `Null`.
 ///
 /// ```
-/// # use synod_linearizability_histories::{Output, Value};
+/// # use synod_linearizability_histories as synod_linearizability;
+/// use synod_linearizability::{Output, Value};
 /// let of_read = |found: Option<i64>| Output::from(found.map(Value::from));
 /// assert_eq!(of_read(Some(5)), Output::Value(5.into()));
 /// assert_eq!(of_read(None), Output::Null);
@@ -178,7 +180,8 @@ pub struct Return {
 /// One operation of a history.
 ///
 /// ```
-/// # use synod_linearizability_histories::{Op, Operation, Output};
+/// # use synod_linearizability_histories as synod_linearizability;
+/// use synod_linearizability::{Op, Operation, Output};
 /// let swapped = Operation::called(2, 79, Op::cas(3, 4)).on(1).returned(2067, Output::Bool(true));
 /// let lost = Operation::called(3, 80, Op::Put("x".into())).on("key"); // no answer was ever seen
 /// assert_eq!(swapped.to_string(), "client 2: cas(3, 4) of 1 → true [79, 2067]");

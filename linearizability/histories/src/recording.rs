@@ -15,7 +15,8 @@ impl Recording {
     /// Reads operations or transactions in any of the formats.
     ///
     /// ```
-    /// use synod_linearizability_histories::{HistoryError, ReadOptions, Recording};
+    /// # use synod_linearizability_histories as synod_linearizability;
+    /// use synod_linearizability::{HistoryError, ReadOptions, Recording};
     ///
     /// let read = |text: &str| Recording::read(text, &ReadOptions::default());
     /// assert!(matches!(read("client,op,key,value,start,end\na,put,x,1,1,2"), Ok(Recording::Operations(_))));

@@ -13,7 +13,8 @@
 //! are ruled out ([`Model`] lists which level proscribes what).
 //!
 //! ```
-//! use synod_linearizability_isolation::transactions::{Level, Operation, Transaction, TransactionHistory, check};
+//! # use synod_linearizability_isolation as synod_linearizability;
+//! use synod_linearizability::transactions::{Level, Operation, Transaction, TransactionHistory, check};
 //!
 //! // Two transactions read x before either of them appends to it: one update is lost.
 //! let history = TransactionHistory::new([
@@ -27,7 +28,7 @@
 //! assert_eq!(report.anomalies[0].kind.name(), "G-single");
 //! assert_eq!(report.anomalies[0].cycle[0].to_string(), "T0 appended 1 to x, and T1 appended 2 next");
 //! assert_eq!(report.anomalies[0].cycle[1].to_string(), "T1 read x as [] before T0 appended 1");
-//! # Ok::<(), synod_linearizability_isolation::transactions::TransactionError>(())
+//! # Ok::<(), synod_linearizability::transactions::TransactionError>(())
 //! ```
 //!
 //! # What the verdicts mean
@@ -52,7 +53,8 @@
 //! proscribes. If it takes too long to find out, the verdict is [`Verdict::NoAnomalyFound`]. See [`TransactionHistory::of_registers`].
 //!
 //! ```
-//! use synod_linearizability_isolation::transactions::{Level, Operation, Transaction, TransactionHistory, check};
+//! # use synod_linearizability_isolation as synod_linearizability;
+//! use synod_linearizability::transactions::{Level, Operation, Transaction, TransactionHistory, check};
 //!
 //! // Both read x before either of them writes it: one update is lost.
 //! let update = |client, value| {
@@ -61,7 +63,7 @@
 //! };
 //! let history = TransactionHistory::of_registers([update(1, 7), update(2, 8)])?;
 //! assert!(check(&history).verdict(Level::SnapshotIsolation.into()).is_violated());
-//! # Ok::<(), synod_linearizability_isolation::transactions::TransactionError>(())
+//! # Ok::<(), synod_linearizability::transactions::TransactionError>(())
 //! ```
 mod anomaly;
 mod components;

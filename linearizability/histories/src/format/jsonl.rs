@@ -29,7 +29,8 @@ impl History {
     /// Reads the JSON lines format; blank lines are skipped.
     ///
     /// ```
-    /// use synod_linearizability_histories::History;
+    /// # use synod_linearizability_histories as synod_linearizability;
+    /// use synod_linearizability::History;
     ///
     /// let line = r#"{"client":2,"call":79,"return":20,"op":{"f":"read"},"output":null}"#;
     /// let error = History::read_jsonl(line.as_bytes()).unwrap_err();

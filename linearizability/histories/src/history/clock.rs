@@ -11,14 +11,15 @@ impl History {
     /// they are fine enough, or if a violation was found all the same.
     ///
     /// ```
-    /// use synod_linearizability_histories::{History, ReadOptions, Verdict};
+    /// # use synod_linearizability_histories as synod_linearizability;
+    /// use synod_linearizability::{History, ReadOptions, Verdict};
     ///
     /// let row = |client: u32| format!("{client},put,x,{client},{0},{0}\n", 1_714_564_800 + client / 50);
     /// let table = "client,op,key,value,start,end\n".to_owned() + &(0..200).map(row).collect::<String>();
     /// let history = History::read(&table, &ReadOptions::default())?;
     /// let remark = history.remark_on_times(&Verdict::Linearizable { order: (0..200).collect() }).unwrap();
     /// assert!(remark.starts_with("200 of 200 operations begin and end at a time stamp that others have, too"));
-    /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
+    /// # Ok::<(), synod_linearizability::HistoryError>(())
     /// ```
     pub fn remark_on_times(&self, verdict: &Verdict) -> Option<String> {
         let all = self.len();

@@ -21,12 +21,13 @@ impl History {
     /// Formats operation `number` like its `Display`, but with the file's own client names, account names and times.
     ///
     /// ```
-    /// use synod_linearizability_histories::{History, ReadOptions};
+    /// # use synod_linearizability_histories as synod_linearizability;
+    /// use synod_linearizability::{History, ReadOptions};
     ///
     /// let line = r#"{"client":"c7","call":1,"return":5,"op":{"f":"get","key":"x"},"output":3}"#;
     /// let history = History::read(line, &ReadOptions::default())?;
     /// assert_eq!(history.describe(0), "client c7: get of \"x\" → 3 [1, 5]");
-    /// # Ok::<(), synod_linearizability_histories::HistoryError>(())
+    /// # Ok::<(), synod_linearizability::HistoryError>(())
     /// ```
     pub fn describe(&self, number: usize) -> String {
         let operation = self.operation(number);
