@@ -84,7 +84,7 @@ pub enum MultiPaxosEvent {
     /// A candidate or leader became a follower.
     #[event(action = "StepDown")]
     SteppedDown {
-        /// The ballot that it gives up.
+        /// The highest ballot that it has promised at that moment.
         ballot: Ballot,
     },
     /// The leader was not heard for the shortest election timeout.
