@@ -7,7 +7,7 @@
 //!
 //! ```
 //! use synod_atomic_commit::{Config, Key, MicroOp, Response, Transaction, two_phase::TwoPhase};
-//! use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, Time};
+//! use synod_atomic_commit::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, Time};
 //!
 //! // A cluster of one: it coordinates, takes part, and sends itself what others would send it.
 //! let config = Config::new([NodeId(1)]);
@@ -103,3 +103,6 @@ pub mod invariants;
 
 mod watch;
 pub use watch::Watch;
+
+// What a program needs to drive a node, so that it can depend on this crate alone.
+pub use synod_protocol::{Answer, Caller, ClientId, Durable, Effect, Effects, Input, Node, NodeId, Time};

@@ -6,22 +6,35 @@
 //! real time; reads too.
 //!
 //! ```
-//! use synod_kv::{Command, Output, Store, Value};
 //! use synod_paxos::multi::{Config, MultiPaxos, Response, Timer};
-//! use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, Node, NodeId, Time};
+//! use synod_paxos::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, StateMachine, Time};
+//!
+//! // The replicated application: a command adds to a total, and returns the new total.
+//! #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+//! struct Total(u64);
+//!
+//! impl StateMachine for Total {
+//!     type Command = u64;
+//!     type Output = u64;
+//!     type Snapshot = u64;
+//!     fn apply(&mut self, amount: &u64) -> u64 { self.0 += amount; self.0 }
+//!     fn is_read_only(amount: &u64) -> bool { *amount == 0 }
+//!     fn query(&self, _: &u64) -> u64 { self.0 }
+//!     fn snapshot(&self) -> u64 { self.0 }
+//!     fn restore(total: &u64) -> Total { Total(*total) }
+//! }
 //!
 //! // A cluster of one: it promises itself, and chooses alone.
 //! let config = Config::new([NodeId(1)]);
 //! let mut out = Effects::default();
-//! let mut server: MultiPaxos<Store> = out.boot(Time::ZERO, NodeId(1), &config, Default::default());
+//! let mut server: MultiPaxos<Total> = out.boot(Time::ZERO, NodeId(1), &config, Default::default());
 //! out.step(Time::ZERO, &mut server, &Input::Timer(Timer::Election));
 //! assert!(server.is_leader());
 //!
 //! let caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
-//! let put = Command::Put { key: 7, value: Value::Number(42) }.into();
-//! out.step(Time::ZERO, &mut server, &Input::Request(caller, put));
-//! assert!(out.as_slice().contains(&Effect::Reply(caller, Answer::Done(Response::Output(Output::Done)))));
-//! assert_eq!(server.state_machine().get(7), Some(&Value::Number(42)));
+//! out.step(Time::ZERO, &mut server, &Input::Request(caller, 42.into()));
+//! assert!(out.as_slice().contains(&Effect::Reply(caller, Answer::Done(Response::Output(42)))));
+//! assert_eq!(server.state_machine(), &Total(42));
 //! ```
 //!
 //! # How it works
@@ -80,3 +93,8 @@ pub use tally::Tally;
 
 pub mod single;
 pub mod multi;
+
+// What a program needs to drive a node, so that it can depend on this crate alone.
+pub use synod_protocol::{
+    Answer, Caller, ClientId, Durable, Effect, Effects, Input, Node, NodeId, StateMachine, Time,
+};
