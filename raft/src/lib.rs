@@ -5,22 +5,35 @@
 //! real time; reads too.
 //!
 //! ```
-//! use synod_kv::{Command, Output, Store, Value};
-//! use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, Node, NodeId, Time};
+//! use synod_raft::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, StateMachine, Time};
 //! use synod_raft::{Config, Raft, Timer};
+//!
+//! // The replicated application: a command adds to a total, and returns the new total.
+//! #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+//! struct Total(u64);
+//!
+//! impl StateMachine for Total {
+//!     type Command = u64;
+//!     type Output = u64;
+//!     type Snapshot = u64;
+//!     fn apply(&mut self, amount: &u64) -> u64 { self.0 += amount; self.0 }
+//!     fn is_read_only(amount: &u64) -> bool { *amount == 0 }
+//!     fn query(&self, _: &u64) -> u64 { self.0 }
+//!     fn snapshot(&self) -> u64 { self.0 }
+//!     fn restore(total: &u64) -> Total { Total(*total) }
+//! }
 //!
 //! // A cluster of one: it elects itself, and commits alone.
 //! let config = Config::new([NodeId(1)]);
 //! let mut out = Effects::default();
-//! let mut server: Raft<Store> = out.boot(Time::ZERO, NodeId(1), &config, Default::default());
+//! let mut server: Raft<Total> = out.boot(Time::ZERO, NodeId(1), &config, Default::default());
 //! out.step(Time::ZERO, &mut server, &Input::Timer(Timer::Election));
 //! assert!(server.is_leader());
 //!
 //! let caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
-//! let put = Command::Put { key: 7, value: Value::Number(42) };
-//! out.step(Time::ZERO, &mut server, &Input::Request(caller, put));
-//! assert!(out.as_slice().contains(&Effect::Reply(caller, Answer::Done(Output::Done))));
-//! assert_eq!(server.state_machine().get(7), Some(&Value::Number(42)));
+//! out.step(Time::ZERO, &mut server, &Input::Request(caller, 42));
+//! assert!(out.as_slice().contains(&Effect::Reply(caller, Answer::Done(42))));
+//! assert_eq!(server.state_machine(), &Total(42));
 //! ```
 //!
 //! # How it works
@@ -141,3 +154,13 @@ pub mod invariants;
 
 mod watch;
 pub use watch::Watch;
+
+// What a program needs to drive a node, so that it can depend on this crate alone.
+pub use synod_protocol::{
+    Answer, Caller, ClientId, Durable, Effect, Effects, Input, Node, NodeId, StateMachine, Time, by_hand,
+};
+
+/// The example of the README is compiled and run.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
