@@ -36,7 +36,7 @@ pub enum PaxosEvent {
     Proposed {
         /// The proposal number, n in the paper.
         ballot: Ballot,
-        /// The highest ballot among the votes that the promises reported.
+        /// The ballot of the earlier vote whose value is adopted, if any.
         bound_by: Option<Ballot>,
     },
     /// The acceptor voted for what is proposed in this ballot.
