@@ -76,7 +76,7 @@ impl Recording {
                 Kind::Crashed | Kind::Ended | Kind::Wiped | Kind::GaveUp => true,
                 Kind::Booted => step.at > 0,
                 // The crash itself is the next step.
-                Kind::Fault => !name(step.detail).starts_with("crash n"),
+                Kind::Fault => !self.faults[&place].is_crash(),
                 Kind::Returned => {
                     step.packet.is_some_and(|it| name(self.packets[it as usize].name.into()) != NOT_HERE)
                 }

@@ -11,6 +11,7 @@ use synod_telemetry::trace_file::Header;
 
 use crate::{
     Verdict,
+    faults::FaultRow,
     holdings::{Change, Holdings},
     legend::Legend,
     opening::Opening,
@@ -55,6 +56,7 @@ struct Head<'a> {
     broken_at: i64,
     lecture: bool,
     legend: Legend,
+    fault_rows: Vec<FaultRow>,
     /// The partitions made in the debugger: the first row, the row at which it ended if it did, and the nodes.
     cuts: Vec<(i64, Option<i64>, &'a [NodeId])>,
     snapshots: Vec<SnapshotRows<'a>>,
@@ -160,6 +162,7 @@ pub(crate) fn document(
         left_out: left_out.as_deref(),
         broken_at: verdict.step(recording).map_or(-1, row),
         lecture: teaching.is_lecture,
+        fault_rows: recording.fault_rows(&range),
         legend: Legend::of(recording),
         cuts: teaching.cuts.iter().map(|cut| (row(cut.start), cut.end.map(row), &cut.nodes[..])).collect(),
         before: before.into_iter().map(|view| cut.views.place(view)).collect(),

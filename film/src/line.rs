@@ -11,6 +11,8 @@ pub(crate) struct Line<'a> {
     pub place: Place,
     #[serde(borrow)]
     pub what: What<'a>,
+    #[serde(borrow, default)]
+    pub fault_event: Option<&'a RawValue>,
 }
 
 /// The line that stands for steps which the file of a long run does not have.
@@ -23,6 +25,9 @@ pub(crate) struct LeftOut<'a> {
     /// The faults that were announced meanwhile.
     #[serde(default)]
     pub faults: Vec<String>,
+    /// The event of each of these faults. Older files have none.
+    #[serde(borrow, default)]
+    pub fault_events: Vec<&'a RawValue>,
 }
 
 #[derive(Deserialize)]

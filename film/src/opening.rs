@@ -3,6 +3,8 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
+use synod_protocol::fault::{FaultEvent, FaultKind};
+
 use crate::{
     interpreter::Rank,
     names::leads,
@@ -75,8 +77,12 @@ fn cause(recording: &Recording) -> Option<Opening> {
     recording.steps.iter().enumerate().find_map(|(place, step)| {
         let what = match step.kind {
             Kind::Crashed => format!("{} crashes", recording.lanes[step.lane? as usize]),
-            Kind::Fault => Some(recording.names.texts[step.detail as usize].to_string())
-                .filter(|fault| fault.starts_with("cut "))?,
+            Kind::Fault => match &recording.faults[&place] {
+                FaultEvent::Began(fault) if fault.kind == FaultKind::Partition => {
+                    recording.names.texts[step.detail as usize].to_string()
+                }
+                _ => return None,
+            },
             _ => return None,
         };
         Some(Opening { step: place, why: format!("the cause: {what}") })

@@ -46,6 +46,7 @@ impl Reading {
         let Some((_, recording)) = &mut self.begun else {
             let header = Reader::new(text)?.header().clone();
             let mut recording = Recording::new(header.nodes);
+            recording.byzantine = header.liars.bits();
             // The nodes of `synod maelstrom` have names of their own.
             let names = header.config["node_names"].as_array().into_iter().flatten();
             for (lane, name) in recording.lanes.iter_mut().zip(names.filter_map(|name| name.as_str())) {
@@ -112,13 +113,13 @@ impl Reading {
     }
 
     /// Adds a gap to the recording, and the state of nodes and faults after it.
-    fn leave_out(&mut self, LeftOut { left_out, up, faults }: &LeftOut<'_>) {
+    fn leave_out(&mut self, LeftOut { left_out, up, faults, fault_events }: &LeftOut<'_>) {
         let Some((_, recording)) = &mut self.begun else { return };
         recording.leave_out(self.expected, *left_out);
         self.expected = self.expected.saturating_add(*left_out);
         self.has_gap = true;
-        for fault in faults {
-            recording.announced_meanwhile(fault);
+        for (index, text) in faults.iter().enumerate() {
+            recording.announced_meanwhile(text, fault_events.get(index).copied());
         }
         let Some(up) = up else { return };
         for id in 1..=recording.nodes {

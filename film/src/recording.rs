@@ -7,11 +7,10 @@ use std::{
     collections::{BTreeMap, HashMap},
     fmt::Write,
     ops::Range,
-    sync::Arc,
 };
 
 use serde_json::{Value, json, value::RawValue};
-use synod_protocol::{Loss, NodeId, PacketId, Place};
+use synod_protocol::{Loss, NodeId, PacketId, Place, fault::FaultEvent};
 
 use crate::{
     captions::Calls,
@@ -20,6 +19,7 @@ use crate::{
     interpreter::{Interpretation, Rank, Role},
     line::{Effect, Input, Line, What},
     names,
+    pool::Pool,
     snapshots::Snapshots,
     untimed::{self, Output},
 };
@@ -111,25 +111,6 @@ pub(crate) struct View {
     pub rank: Rank,
 }
 
-/// A pool of interned strings.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Pool {
-    pub texts: Vec<Arc<str>>,
-    places: HashMap<Arc<str>, u32>,
-}
-
-impl Pool {
-    pub(crate) fn place(&mut self, text: &str) -> u32 {
-        if let Some(place) = self.places.get(text) {
-            return *place;
-        }
-        let (text, place) = (Arc::<str>::from(text), self.texts.len() as u32);
-        self.texts.push(text.clone());
-        self.places.insert(text, place);
-        place
-    }
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recording {
     pub nodes: u32,
@@ -146,6 +127,10 @@ pub(crate) struct Recording {
     pub values: Pool,
     pub names: Pool,
     pub holdings: Holdings,
+    /// The fault events, by the index of their step.
+    pub faults: BTreeMap<usize, FaultEvent>,
+    /// One bit for each Byzantine node.
+    pub byzantine: u32,
     /// The captions of the notable steps, by index.
     pub captions: BTreeMap<usize, String>,
     /// The index of the first step that shows what a lecture on this algorithm is about.
@@ -191,8 +176,8 @@ impl Recording {
     }
 
     /// Adds a fault that was announced in the steps that [`leave_out`](Recording::leave_out) named last.
-    pub(crate) fn announced_meanwhile(&mut self, fault: &str) {
-        let detail = self.names.place(fault).into();
+    pub(crate) fn announced_meanwhile(&mut self, text: &str, event: Option<&RawValue>) {
+        let detail = self.add_fault(text, event);
         self.restate(Step { detail, ..Step::new(0, 0, Kind::Restated, None) });
     }
 
@@ -301,7 +286,9 @@ impl Recording {
             What::Ended { why } => Step { detail: self.names.place(why).into(), ..step(Kind::Ended) },
             What::Wiped => step(Kind::Wiped),
             What::GaveUp { caller } => Step { detail: caller.number, ..step(Kind::GaveUp) },
-            What::Fault { what } => Step { detail: self.names.place(what).into(), ..step(Kind::Fault) },
+            What::Fault { what } => {
+                Step { detail: self.add_fault(what, line.fault_event), ..step(Kind::Fault) }
+            }
             What::Chose { choices } => {
                 let choices: Vec<String> = choices.iter().map(ToString::to_string).collect();
                 Step { detail: self.names.place(&choices.join(", ")).into(), ..step(Kind::Chose) }

@@ -4,7 +4,9 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
-use synod_protocol::{Answer, Digest, Effect, Effects, Input, Node, NodeId, Place, Shared, Time, Violation};
+use synod_protocol::{
+    Answer, Digest, Effect, Effects, Input, Node, NodeId, Place, Shared, Time, Violation, compat,
+};
 
 use crate::{
     Cluster, Cursors, Moment, State, Watch,
@@ -138,7 +140,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let node = match node {
             Ok(node) => node,
             Err(assertion) => {
-                let story = format!("{id}, {}: {assertion}", doing(input));
+                let input = input.map(Input::summary);
+                let story = compat::panic_text(id, None, input.as_deref(), &assertion);
                 return Stepped { effects, ..Stepped::broke(broken(ASSERTION, story)) };
             }
         };

@@ -10,7 +10,7 @@ use core::{any::Any, fmt};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{NodeId, Time};
+use crate::{NodeId, Time, fault::ByzantineFault};
 
 /// The maximum number of places in a cluster with liars, because a set of liars is a 32-bit mask.
 pub const MOST_PLACES: u32 = 32;
@@ -215,42 +215,23 @@ impl Liars {
         [Some(to).filter(|to| to.0 <= self.nodes).filter(is_heard), twin.filter(is_heard)]
     }
 
-    /// Describes the plan, a sentence for each twin, period and rule.
-    pub fn sentences(&self) -> Vec<String> {
+    /// Lists the parts of the plan: each twin, period and rule.
+    pub fn faults(&self) -> Vec<ByzantineFault> {
         let twins = self.twins.iter().zip(self.nodes + 1..);
-        let twins = twins.map(|(id, place)| format!("{} is a twin of {id}", NodeId(place)));
-        let splits = self.splits.iter().map(|Split { until, side }| {
-            let until = until.map(|until| format!(" until {until}")).unwrap_or_default();
-            format!("twins talk to {}{until}, and their originals to the others", Names(side))
-        });
-        twins.chain(splits).chain(self.mutations.iter().map(|rule| format!("{rule}"))).collect()
+        let twins = twins.map(|(&original, twin)| ByzantineFault::Twin { twin: NodeId(twin), original });
+        let splits = self.splits.iter().cloned().map(ByzantineFault::Split);
+        let mutations = self.mutations.iter().cloned().map(ByzantineFault::Mutation);
+        twins.chain(splits).chain(mutations).collect()
     }
-}
 
-struct Names<'a>(&'a [NodeId]);
-
-impl fmt::Display for Names<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some((first, others)) = self.0.split_first() else { return f.write_str("nobody") };
-        write!(f, "{first}")?;
-        others.iter().try_for_each(|id| write!(f, " {id}"))
+    /// Describes the plan, with one sentence for each part.
+    pub fn sentences(&self) -> Vec<String> {
+        self.faults().iter().map(|fault| format!("{fault}")).collect()
     }
 }
 
 impl fmt::Display for Mutation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let does = match self.change {
-            Change::Silence => "withholds",
-            Change::Increment => "adds 1 to a number in",
-            Change::Decrement => "subtracts 1 from a number in",
-            Change::Flip => "inverts a flag in",
-            Change::Drop => "drops an element from",
-            Change::Repeat => "repeats an element in",
-            Change::COMPOSE => "puts messages that it composes from signed parts among",
-            Change::Earlier { .. } => "copies a part of an earlier message into",
-        };
-        let which = if self.one_in > 1 { format!("one in {} of its", self.one_in) } else { "its".into() };
-        let kind = self.kind.as_ref().map(|kind| format!("{kind} ")).unwrap_or_default();
-        write!(f, "{} {does} {which} {kind}messages to {}", self.liar, Names(&self.to))
+        ByzantineFault::Mutation(self.clone()).fmt(f)
     }
 }

@@ -137,7 +137,18 @@ mod step;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `StepKind`")]
 pub use step::StepKind as What;
-pub use step::{Loss, Nodes, Observer, PacketId, Place, Step, StepKind, Violation};
+pub use step::{Loss, PacketId, Place, Step, StepKind};
+
+mod observer;
+pub use observer::{Nodes, Observer};
+
+pub mod fault;
+
+mod violation;
+pub use violation::{NodePanic, Violation, ViolationKind};
+
+#[doc(hidden)]
+pub mod compat;
 
 pub mod verdicts;
 

@@ -2,51 +2,51 @@
 //!
 //! Faults overlap, and can hit nodes that are down, so an on/off switch would not work. Instead, each node stores when each of its faults
 //! ends, and is updated whenever a fault begins or ends, and at each boot. Overlapping faults of one class last until the latest one ends.
+use synod_protocol::fault::FaultKind;
 use synod_protocol::{NodeId, Time};
 
-use crate::Fault;
 use crate::engine::{Engine, Event, place};
 use crate::nemesis::FaultSource;
 use crate::sorted_map::SortedMap;
 
 /// The end time of each fault. A crash lasts as long as the node stays down.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ActiveFaults(SortedMap<Fault, Time>);
+pub(crate) struct ActiveFaults(SortedMap<FaultKind, Time>);
 
 impl ActiveFaults {
-    fn add(&mut self, fault: Fault, until: Time) {
+    fn add(&mut self, fault: FaultKind, until: Time) {
         let last = self.0.get_or_default(fault);
         *last = until.max(*last);
     }
 
     /// Returns when the fault ends, or `None` if it is not active.
-    pub(crate) fn until(&self, fault: Fault, now: Time) -> Option<Time> {
+    pub(crate) fn until(&self, fault: FaultKind, now: Time) -> Option<Time> {
         self.0.get(&fault).copied().filter(|&until| until > now)
     }
 }
 
 impl Engine<'_> {
-    pub(crate) fn add_fault(&mut self, id: NodeId, fault: Fault, until: Time) {
+    pub(crate) fn add_fault(&mut self, id: NodeId, fault: FaultKind, until: Time) {
         self.servers[place(id)].active_faults.add(fault, until);
         self.apply_faults(id);
     }
 
-    pub(crate) fn has_fault(&self, id: NodeId, fault: Fault) -> bool {
+    pub(crate) fn has_fault(&self, id: NodeId, fault: FaultKind) -> bool {
         self.servers[place(id)].active_faults.until(fault, self.now).is_some()
     }
 
     /// Applies the node's active faults to its disk and to its speed.
     pub(crate) fn apply_faults(&mut self, id: NodeId) {
-        let is_slow = self.has_fault(id, Fault::Disk);
+        let is_slow = self.has_fault(id, FaultKind::Disk);
         let server = &mut self.servers[place(id)];
         server.disk.is_slow = is_slow;
-        server.disk.full_until = server.active_faults.until(Fault::FullDisk, self.now);
+        server.disk.full_until = server.active_faults.until(FaultKind::FullDisk, self.now);
         self.set_pace(id);
     }
 
     /// Applies the active clock faults after a boot, which does not clear them.
     pub(crate) fn apply_clock_faults(&mut self, id: NodeId) {
-        let is_strobed = self.has_fault(id, Fault::ClockStrobe);
+        let is_strobed = self.has_fault(id, FaultKind::ClockStrobe);
         let server = &mut self.servers[place(id)];
         if let Some(bound) = self.clock_bound {
             server.clock.synchronise(id, self.now, bound);
@@ -61,13 +61,13 @@ impl Engine<'_> {
     /// Keeps a crashed node down for at least `down_for` nanoseconds.
     pub(crate) fn stay_down(&mut self, id: NodeId, down_for: u64, source: Option<FaultSource>) {
         let back = Time(self.now.0.saturating_add(down_for));
-        self.servers[place(id)].active_faults.add(Fault::Crash, back);
+        self.servers[place(id)].active_faults.add(FaultKind::Crash, back);
         self.queue.push(back, Event::Boot(id, source));
     }
 
     /// Returns whether another crash or a pause keeps the node down. A paused machine does not boot.
     pub(crate) fn is_kept_down(&self, id: NodeId) -> bool {
-        self.has_fault(id, Fault::Crash) || self.has_fault(id, Fault::Pause)
+        self.has_fault(id, FaultKind::Crash) || self.has_fault(id, FaultKind::Pause)
     }
 
     /// Ends all faults of a node. It does not boot yet if it is down.

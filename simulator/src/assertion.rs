@@ -7,7 +7,7 @@ use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Once;
 
-use synod_protocol::{Input, Node, NodeId, Observer, Time, Violation};
+use synod_protocol::{Input, Node, NodeId, Observer, Time, Violation, compat};
 
 thread_local! {
     static IN_NODE: Cell<bool> = const { Cell::new(false) };
@@ -24,9 +24,8 @@ pub(crate) fn install_hook() {
 
 fn keep(info: &PanicHookInfo<'_>) {
     let message = info.payload_as_str().unwrap_or("a panic without a message");
-    let place =
-        info.location().map(|place| format!(" ({}:{})", place.file(), place.line())).unwrap_or_default();
-    MESSAGE.set(format!("{message}{place}"));
+    let location = info.location().map(|at| format!(" ({}:{})", at.file(), at.line())).unwrap_or_default();
+    MESSAGE.set(format!("{message}{location}"));
 }
 
 /// # Errors
@@ -43,38 +42,24 @@ pub fn inside_node<T>(run: impl FnOnce() -> T) -> Result<T, String> {
 /// Describes the input that a node was handling, with the observer's text if it has one.
 #[cold]
 pub(crate) fn describe_input<N: Node>(observer: &impl Observer<N>, input: &Input<N>) -> String {
-    let words = observer.describe(input).unwrap_or_else(|| input.summary());
-    "handling ".chars().chain(words.chars()).take(400).collect()
+    const MAX_CHARS: usize = 391;
+    let description = observer.describe(input).unwrap_or_else(|| input.summary());
+    description.chars().take(MAX_CHARS).collect()
 }
 
-/// Builds the violation for a panic: `the panic message; n1 at 0.3s, handling Vote from n2 (src/lib.rs:12)`.
+/// Builds the violation for a panic. `input` describes what the node was handling, and is `None` if it was booting.
 #[cold]
-pub(crate) fn violation(id: NodeId, now: Time, doing: &str, assertion: &str) -> Violation {
-    let (words, place) = split_place(assertion);
-    let place = place.map(|place| format!(" ({place})")).unwrap_or_default();
-    Violation::new(Violation::ASSERTION, format!("{words}; {id} at {now}, {doing}{place}"))
+pub(crate) fn violation(id: NodeId, now: Time, input: Option<&str>, panic: &str) -> Violation {
+    Violation::new(Violation::ASSERTION, compat::panic_text(id, Some(now), input, panic))
 }
 
-fn split_place(story: &str) -> (&str, Option<&str>) {
-    match story.strip_suffix(')').and_then(|story| story.rsplit_once(" (")) {
-        Some((words, place)) if place.contains(".rs:") => (words, Some(place)),
-        _ => (story, None),
-    }
+/// Returns the file and line of a panic, if the message of a violation describes one. See also [`Violation::kind`].
+pub fn panic_place(message: &str) -> Option<&str> {
+    compat::panic_location(message)
 }
 
-/// Returns the file and line of a panic, if the message of a violation describes one.
-pub fn panic_place(story: &str) -> Option<&str> {
-    split_place(story).1
-}
-
-/// Returns the node that panicked and what it was doing, from the message of such a violation.
-pub fn panic_step(story: &str) -> Option<(NodeId, &str)> {
-    // Older replay files say "handed", and may begin the message with the node.
-    let mut starts = story.match_indices("; n").map(|(start, _)| start + 2).chain([0]);
-    starts.find_map(|start| {
-        let (node, rest) = split_place(&story[start..]).0.split_once(" at ")?;
-        let (_, doing) = rest.split_once(", ")?;
-        let is_step = ["handling ", "handed ", "booting"].iter().any(|verb| doing.starts_with(verb));
-        Some((NodeId(node.strip_prefix('n')?.parse().ok()?), doing)).filter(|_| is_step)
-    })
+/// Returns the node that panicked and what it was doing, from the message of such a violation. See also [`Violation::kind`].
+pub fn panic_step(message: &str) -> Option<(NodeId, &str)> {
+    let panic = compat::parse_panic(message)?;
+    Some((panic.node, panic.activity?))
 }

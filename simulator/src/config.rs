@@ -6,6 +6,7 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
+use synod_protocol::fault::FaultKind;
 use synod_protocol::{NodeId, majority};
 
 use crate::keyed::Deviation;
@@ -286,6 +287,7 @@ impl Config {
     /// Returns whether the fault may be injected, by its class, by a rule of the scenario, or by a deviation.
     pub fn uses_fault(&self, fault: Fault) -> bool {
         self.nemesis.strikes.contains_key(&fault)
+            || (fault == Fault::Crash && self.schedule(FaultKind::PowerFailure).is_some())
             || self.scenario.as_ref().is_some_and(|scenario| scenario.uses_fault(fault))
             || self.deviations.iter().flatten().any(|deviation| deviation.uses_fault(fault))
     }

@@ -1,7 +1,7 @@
 //! The non-generic state of a run, and the main event loop.
 use std::time::Duration;
 
-use synod_protocol::{Caller, NodeId, Place, Time, Violation};
+use synod_protocol::{Caller, NodeId, Place, Time, Violation, fault::FaultEvent};
 
 use crate::client::Clients;
 use crate::cluster::{Cluster, Packet, TimerId};
@@ -151,8 +151,8 @@ impl Engine<'_> {
     pub(crate) fn start(&mut self, clock_bound: Option<Duration>, notice: Option<&'static str>) {
         self.clock_bound = clock_bound;
         self.connections = notice.map(|notice| Connections::new(notice, self.config.nodes));
-        for sentence in self.config.liars.plan.untimed().sentences() {
-            self.announce(sentence);
+        for fault in self.config.liars.plan.untimed().faults() {
+            self.announce(FaultEvent::Byzantine(fault));
         }
         for id in (1..=self.config.nodes).map(NodeId) {
             self.queue.push(Time::ZERO, Event::Boot(id, None));

@@ -1,13 +1,15 @@
 //! Classes of faults, which can be switched on and off one by one.
-use std::{fmt, str::FromStr, time::Duration};
+use std::{fmt, ops::Range, str::FromStr, time::Duration};
 
 use serde::{Deserialize, Serialize};
+use synod_protocol::fault::{FaultKind, Target, Timing};
 
 use crate::{Config, Delay, Strikes, suggestion::near};
 
 /// A class of faults that the simulator injects. Each class controls its own settings of the simulator.
 ///
-/// Seeds depend on the order of the variants, so new classes go at the end.
+/// Programs match on this enum, so it gains no variants. It is a view of the first rows of [`FaultKind`], in their order. Later kinds are
+/// enabled by the setting that [`Config::fault_setting`] returns.
 ///
 /// ```
 /// # use synod_simulator::Fault;
@@ -164,39 +166,22 @@ impl Fault {
 
     /// Returns whether the class hits links, which may fail even if their nodes never do.
     pub(crate) fn is_of_links(self) -> bool {
-        use Fault::{Clog, Disconnect, Filter, Flapping, OneWay, Partition};
-        matches!(self, Partition | OneWay | Flapping | Clog | Filter | Disconnect)
+        self.kind().target() == Target::Links
+    }
+
+    /// Returns the row of this class in the table of fault kinds.
+    pub fn kind(self) -> FaultKind {
+        FaultKind::ALL[self as usize]
+    }
+
+    /// Returns the variant for a kind, if this enum has one.
+    pub fn of_kind(kind: FaultKind) -> Option<Fault> {
+        Fault::named().nth(kind as usize)
     }
 
     /// Returns the name that `--faults` accepts.
     pub fn name(self) -> &'static str {
-        match self {
-            Fault::Loss => "loss",
-            Fault::Duplication => "duplication",
-            Fault::Delay => "delay",
-            Fault::Partition => "partition",
-            Fault::OneWay => "one-way",
-            Fault::Crash => "crash",
-            Fault::Disk => "disk",
-            Fault::Clock => "clock",
-            Fault::Torn => "torn",
-            Fault::FailedSync => "failed-sync",
-            Fault::FullDisk => "full-disk",
-            Fault::BitRot => "bit-rot",
-            Fault::LatentError => "latent-error",
-            Fault::Misdirection => "misdirection",
-            Fault::CrashLoop => "crash-loop",
-            Fault::Pause => "pause",
-            Fault::SlowNode => "slow-node",
-            Fault::ClockJump => "clock-jump",
-            Fault::ClockStrobe => "clock-strobe",
-            Fault::Bandwidth => "bandwidth",
-            Fault::Clog => "clog",
-            Fault::Filter => "filter",
-            Fault::Flapping => "flapping",
-            Fault::Wipe => "wipe",
-            Fault::Disconnect => "disconnect",
-        }
+        self.kind().name()
     }
 
     /// Parses `all`, `none`, or a comma-separated list of names.
@@ -233,7 +218,10 @@ pub struct UnknownFault {
 }
 
 fn suggest(name: &str) -> String {
-    let names: Vec<_> = Fault::named().map(Fault::name).collect();
+    if let Some((setting, value)) = FaultKind::named(name).and_then(Config::fault_setting) {
+        return format!("enable it with the setting {setting} = \"{value}\"");
+    }
+    let names: Vec<_> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
     near(name, &names).unwrap_or_else(|| format!("there are {}", names.join(", ")))
 }
 
@@ -269,15 +257,46 @@ impl Config {
         Fault::named().filter(is_on).collect()
     }
 
-    /// Enables or disables a class. `hardness` is logarithmic, from 0 (the mildest) to 1 (the most intense that is useful).
-    pub(crate) fn set(&mut self, fault: Fault, hardness: Option<f64>) {
-        let level = |mildest: f64, hardest: f64| hardness.map_or(0.0, |x| geometric(mildest, hardest, x));
+    /// Returns the kinds that are on, including those that [`Fault`] has no variant for.
+    pub fn fault_kinds(&self) -> Vec<FaultKind> {
+        let newer = newer_kinds().filter(|kind| self.schedule(*kind).is_some());
+        self.faults().into_iter().map(Fault::kind).chain(newer).collect()
+    }
+
+    /// Returns the name and value for [`set_knob`](Config::set_knob) that enable a scheduled kind at its default intensity.
+    pub fn fault_setting(kind: FaultKind) -> Option<(String, String)> {
+        let Strikes { pause, lasts } = default_schedule(kind, 0.5);
+        let span =
+            |range: Range<Duration>| format!("{}ms..{}ms", range.start.as_millis(), range.end.as_millis());
+        let value = format!("every {} for {}", span(pause), span(lasts));
+        (kind.timing() != Timing::Continuous).then(|| (setting_name(kind), value))
+    }
+
+    /// Returns how often and for how long faults of this kind are injected, or `None` if it is off.
+    pub(crate) fn schedule(&self, kind: FaultKind) -> Option<Strikes> {
+        match Fault::of_kind(kind) {
+            Some(fault) => self.nemesis.strikes.get(&fault).cloned(),
+            None => Strikes::parse(self.load.get(&setting_name(kind))?),
+        }
+    }
+
+    /// Switches all scheduled kinds off.
+    pub(crate) fn clear_schedules(&mut self) {
+        self.nemesis.strikes.clear();
+        for kind in newer_kinds() {
+            self.load.remove(&setting_name(kind));
+        }
+    }
+
+    /// Enables or disables a class. `intensity` is logarithmic, from 0 (the mildest) to 1 (the most intense that is useful).
+    pub(crate) fn set(&mut self, fault: Fault, intensity: Option<f64>) {
+        let level = |mildest: f64, hardest: f64| intensity.map_or(0.0, |x| geometric(mildest, hardest, x));
         match fault {
             Fault::Loss => self.network.loss = level(0.002, 0.2),
             Fault::Duplication => self.network.duplication = level(0.002, 0.2),
             Fault::Delay => {
                 let near = self.network.delay.near();
-                self.network.delay = match hardness {
+                self.network.delay = match intensity {
                     None => Delay::Uniform(near),
                     Some(_) => Delay::Bimodal {
                         near,
@@ -292,37 +311,44 @@ impl Config {
             }
             Fault::Torn => self.disk.torn = level(0.2, 1.0),
             Fault::Bandwidth => {
-                self.network.bandwidth = hardness.map(|_| level(1_000_000.0, 20_000.0) as u64);
+                self.network.bandwidth = intensity.map(|_| level(1_000_000.0, 20_000.0) as u64);
             }
-            strikes => {
-                let strikes_of_it = hardness.map(|hardness| strikes.strikes(hardness));
-                match strikes_of_it {
-                    Some(of_it) => self.nemesis.strikes.insert(strikes, of_it),
-                    None => self.nemesis.strikes.remove(&strikes),
+            scheduled => {
+                match intensity {
+                    Some(intensity) => {
+                        self.nemesis.strikes.insert(scheduled, default_schedule(scheduled.kind(), intensity))
+                    }
+                    None => self.nemesis.strikes.remove(&scheduled),
                 };
             }
         }
     }
 }
 
-impl Fault {
-    /// Returns the intervals and durations of the faults of this class.
-    fn strikes(self, hardness: f64) -> Strikes {
-        let scale = |mildest, hardest| MS(geometric(mildest, hardest, hardness) as u64);
-        let lasts = MS(500)..scale(1_000.0, 9_000.0);
-        let pause = match self {
-            Fault::Partition | Fault::OneWay | Fault::Crash | Fault::Disk | Fault::Disconnect => {
-                MS(2_000)..MS(10_000)
-            }
-            // Damage is permanent and limited to a minority. If it all came early, the rest of the run would see no new damage.
-            fault if Fault::DAMAGE.contains(&fault) => MS(5_000)..scale(200_000.0, 40_000.0),
-            // A node takes a while to join again.
-            Fault::Wipe => MS(2_000)..scale(60_000.0, 8_000.0),
-            // There are many of these classes, so that each is rare.
-            _ => MS(5_000)..scale(120_000.0, 15_000.0),
-        };
-        Strikes { pause, lasts }
-    }
+/// Returns the scheduled kinds that [`Fault`] has no variant for. Their schedules are stored as text in [`Config::load`].
+pub(crate) fn newer_kinds() -> impl Iterator<Item = FaultKind> {
+    FaultKind::scheduled().filter(|kind| Fault::of_kind(*kind).is_none())
+}
+
+pub(crate) fn setting_name(kind: FaultKind) -> String {
+    format!("nemesis.{kind}")
+}
+
+/// Returns the intervals and durations of the faults of this kind.
+fn default_schedule(kind: FaultKind, intensity: f64) -> Strikes {
+    use FaultKind::{Crash, Disconnect, Disk, OneWay, Partition, PowerFailure, Wipe};
+    let scale = |mildest, hardest| MS(geometric(mildest, hardest, intensity) as u64);
+    let lasts = MS(500)..scale(1_000.0, 9_000.0);
+    let pause = match kind {
+        Partition | OneWay | Crash | PowerFailure | Disk | Disconnect => MS(2_000)..MS(10_000),
+        // Damage is permanent and limited to a minority. If it all came early, the rest of the run would see no new damage.
+        _ if kind.timing() == Timing::Permanent => MS(5_000)..scale(200_000.0, 40_000.0),
+        // A node takes a while to join again.
+        Wipe => MS(2_000)..scale(60_000.0, 8_000.0),
+        // There are many of these kinds, so that each is rare.
+        _ => MS(5_000)..scale(120_000.0, 15_000.0),
+    };
+    Strikes { pause, lasts }
 }
 
 /// Computes `mildest · (hardest / mildest)^x` for x in 0..1, by square roots alone, so that all machines agree on each bit.
@@ -346,7 +372,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hardness_is_logarithmic() {
+    fn the_released_enum_and_its_lists_agree_with_the_table() {
+        for fault in Fault::named() {
+            let kind = fault.kind();
+            assert_eq!(format!("{fault:?}"), format!("{kind:?}"));
+            assert_eq!(Fault::of_kind(kind), Some(fault));
+            assert_eq!(Fault::DAMAGE.contains(&fault), kind.timing() == Timing::Permanent);
+        }
+        assert!(Fault::striking().eq(FaultKind::scheduled().filter_map(Fault::of_kind)));
+    }
+
+    #[test]
+    fn intensity_is_logarithmic() {
         for x in [0.0, 0.1, 0.25, 0.5, 0.9, 0.999] {
             let wanted = 0.002 * 100f64.powf(x);
             assert!((geometric(0.002, 0.2, x) / wanted - 1.0).abs() < 1e-5, "{x}");

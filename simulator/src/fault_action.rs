@@ -2,15 +2,16 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use synod_protocol::fault::{FaultEvent, FaultKind, InjectedFault, Timing};
 use synod_protocol::{NodeId, Time};
 
 use crate::clock::Clock;
 use crate::draw::{Draws, nanos};
 use crate::engine::{Engine, Event, place};
-use crate::partition::{Cut, FLAPPING};
+use crate::partition::Cut;
 use crate::store::Store;
 use crate::traffic::Filter;
-use crate::{Config, Counts, Fault};
+use crate::{Config, Counts};
 
 /// The effect of a fault on its victims. Crashes are separate, because each node restarts on its own schedule. Replay files store these
 /// names.
@@ -51,47 +52,47 @@ const RESTARTS_AFTER: Duration = Duration::from_millis(300);
 
 impl FaultAction {
     /// Returns the action of a fault class, or `None` if the class has none or needs a cut that is missing.
-    pub(crate) fn new(fault: Fault, cut: Option<Cut>) -> Option<FaultAction> {
+    pub(crate) fn new(fault: FaultKind, cut: Option<Cut>) -> Option<FaultAction> {
         Some(match fault {
-            Fault::Partition | Fault::OneWay => FaultAction::Cut(cut?),
-            Fault::Flapping => FaultAction::Flap { cut: cut?, is_cut: true },
-            Fault::Disk => FaultAction::SlowDisk,
-            Fault::FullDisk => FaultAction::FullDisk,
-            Fault::FailedSync => FaultAction::FailedSync,
-            Fault::BitRot => FaultAction::BitRot,
-            Fault::LatentError => FaultAction::LatentError,
-            Fault::Misdirection => FaultAction::Misdirection,
-            Fault::CrashLoop => FaultAction::CrashLoop,
-            Fault::Pause => FaultAction::Pause,
-            Fault::SlowNode => FaultAction::SlowNode,
-            Fault::ClockJump => FaultAction::ClockJump,
-            Fault::ClockStrobe => FaultAction::ClockStrobe { is_fast: false },
-            Fault::Clog => FaultAction::Clog,
-            Fault::Filter => FaultAction::Filter(None),
-            Fault::Disconnect => FaultAction::Disconnect,
+            FaultKind::Partition | FaultKind::OneWay => FaultAction::Cut(cut?),
+            FaultKind::Flapping => FaultAction::Flap { cut: cut?, is_cut: true },
+            FaultKind::Disk => FaultAction::SlowDisk,
+            FaultKind::FullDisk => FaultAction::FullDisk,
+            FaultKind::FailedSync => FaultAction::FailedSync,
+            FaultKind::BitRot => FaultAction::BitRot,
+            FaultKind::LatentError => FaultAction::LatentError,
+            FaultKind::Misdirection => FaultAction::Misdirection,
+            FaultKind::CrashLoop => FaultAction::CrashLoop,
+            FaultKind::Pause => FaultAction::Pause,
+            FaultKind::SlowNode => FaultAction::SlowNode,
+            FaultKind::ClockJump => FaultAction::ClockJump,
+            FaultKind::ClockStrobe => FaultAction::ClockStrobe { is_fast: false },
+            FaultKind::Clog => FaultAction::Clog,
+            FaultKind::Filter => FaultAction::Filter(None),
+            FaultKind::Disconnect => FaultAction::Disconnect,
             _ => return None,
         })
     }
 
-    pub(crate) fn class(&self) -> Fault {
+    pub(crate) fn kind(&self) -> FaultKind {
         match self {
-            FaultAction::Cut(cut) if cut.is_one_way => Fault::OneWay,
-            FaultAction::Cut(_) => Fault::Partition,
-            FaultAction::Flap { .. } => Fault::Flapping,
-            FaultAction::SlowDisk => Fault::Disk,
-            FaultAction::FullDisk => Fault::FullDisk,
-            FaultAction::FailedSync => Fault::FailedSync,
-            FaultAction::BitRot => Fault::BitRot,
-            FaultAction::LatentError => Fault::LatentError,
-            FaultAction::Misdirection => Fault::Misdirection,
-            FaultAction::CrashLoop => Fault::CrashLoop,
-            FaultAction::Pause => Fault::Pause,
-            FaultAction::SlowNode => Fault::SlowNode,
-            FaultAction::ClockJump => Fault::ClockJump,
-            FaultAction::ClockStrobe { .. } => Fault::ClockStrobe,
-            FaultAction::Clog => Fault::Clog,
-            FaultAction::Filter(_) => Fault::Filter,
-            FaultAction::Disconnect => Fault::Disconnect,
+            FaultAction::Cut(cut) if cut.is_one_way() => FaultKind::OneWay,
+            FaultAction::Cut(_) => FaultKind::Partition,
+            FaultAction::Flap { .. } => FaultKind::Flapping,
+            FaultAction::SlowDisk => FaultKind::Disk,
+            FaultAction::FullDisk => FaultKind::FullDisk,
+            FaultAction::FailedSync => FaultKind::FailedSync,
+            FaultAction::BitRot => FaultKind::BitRot,
+            FaultAction::LatentError => FaultKind::LatentError,
+            FaultAction::Misdirection => FaultKind::Misdirection,
+            FaultAction::CrashLoop => FaultKind::CrashLoop,
+            FaultAction::Pause => FaultKind::Pause,
+            FaultAction::SlowNode => FaultKind::SlowNode,
+            FaultAction::ClockJump => FaultKind::ClockJump,
+            FaultAction::ClockStrobe { .. } => FaultKind::ClockStrobe,
+            FaultAction::Clog => FaultKind::Clog,
+            FaultAction::Filter(_) => FaultKind::Filter,
+            FaultAction::Disconnect => FaultKind::Disconnect,
         }
     }
 
@@ -101,20 +102,18 @@ impl FaultAction {
     }
 
     fn is_damage(&self) -> bool {
-        Fault::DAMAGE.contains(&self.class())
+        self.kind().timing() == Timing::Permanent
     }
 
     /// Returns whether the fault changes a node until its end. If several overlap, the node is changed until the last one ends.
     fn is_lasting(&self) -> bool {
-        use FaultAction::{ClockStrobe, Clog, CrashLoop, FullDisk, Pause, SlowDisk, SlowNode};
-        matches!(self, Clog | SlowDisk | FullDisk | CrashLoop | Pause | SlowNode | ClockStrobe { .. })
+        self.kind().timing() == Timing::Interval && !self.is_cut() && !matches!(self, FaultAction::Filter(_))
     }
 
     /// Describes the fault at these nodes, for people who read deviations.
-    pub(crate) fn in_words(&self, whom: &str) -> String {
+    pub(crate) fn describe(&self, whom: &str) -> String {
         match self {
-            FaultAction::Cut(cut) => cut.description.clone(),
-            FaultAction::Flap { cut, .. } => format!("{FLAPPING}{}", cut.description),
+            FaultAction::Cut(_) | FaultAction::Flap { .. } => self.at(&[]).to_string(),
             FaultAction::SlowDisk => format!("the disk of {whom} is slow"),
             FaultAction::FullDisk => format!("the disk of {whom} is full"),
             FaultAction::FailedSync => format!("the next sync of {whom} fails"),
@@ -134,26 +133,22 @@ impl FaultAction {
         }
     }
 
-    /// Returns the text that announces the fault, and that follows `healed: ` at its end. The text is part of the trace hash.
-    fn announcement(&self, victim: NodeId) -> String {
+    /// Returns the fault at these nodes, as observers see it.
+    fn at(&self, victims: &[NodeId]) -> InjectedFault {
+        let mut fault = InjectedFault::new(self.kind(), victims);
         match self {
-            FaultAction::SlowDisk => format!("slow disk {victim}"),
-            FaultAction::FullDisk => format!("full disk {victim}"),
-            FaultAction::BitRot => format!("bit rot {victim}"),
-            FaultAction::LatentError => format!("latent sector error {victim}"),
-            FaultAction::Misdirection => format!("misdirected write {victim}"),
-            FaultAction::CrashLoop => format!("crash loop {victim}"),
-            FaultAction::Pause => format!("paused {victim}"),
-            FaultAction::SlowNode => format!("slow node {victim}"),
-            FaultAction::ClockStrobe { .. } => format!("strobed clock {victim}"),
-            FaultAction::Clog => format!("clogged {victim}"),
-            _ => self.in_words(&victim.to_string()),
+            FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } => {
+                fault.partition = Some(cut.partition.clone())
+            }
+            FaultAction::Filter(kind) => fault.message_kind.clone_from(kind),
+            _ => {}
         }
+        fault
     }
 
     fn count(&self, counts: &mut Counts) {
         *match self {
-            FaultAction::Cut(cut) if cut.is_one_way => &mut counts.one_way_cuts,
+            FaultAction::Cut(cut) if cut.is_one_way() => &mut counts.one_way_cuts,
             FaultAction::Cut(_) => &mut counts.partitions,
             FaultAction::Flap { .. } => &mut counts.flappings,
             FaultAction::SlowDisk => &mut counts.slow_disks,
@@ -231,13 +226,13 @@ impl Engine<'_> {
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
             action.count(&mut self.counts);
             self.links.cuts.cut(&cut.links);
-            self.announce(action.in_words(""));
+            self.announce(FaultEvent::Began(action.at(&[])));
         }
         if let (FaultAction::Filter(kind @ None), Some(traffic)) = (&mut action, &self.traffic) {
             *kind = draws.pick(&traffic.kinds).map(|&kind| kind.to_owned());
         }
         for &victim in &victims {
-            self.add_fault(victim, action.class(), until);
+            self.add_fault(victim, action.kind(), until);
             if matches!(action, FaultAction::Filter(None)) {
                 continue;
             }
@@ -247,7 +242,7 @@ impl Engine<'_> {
             if let Some(store) = &mut disk.store {
                 action.damage(store, &mut draws);
             }
-            let mut announcement = action.announcement(victim);
+            let mut fault = action.at(&[victim]);
             match &action {
                 FaultAction::Clog => {
                     self.traffic.iter_mut().for_each(|traffic| traffic.clog(victim, until));
@@ -259,14 +254,14 @@ impl Engine<'_> {
                 FaultAction::ClockJump => {
                     let by = draws.within(&(Duration::ZERO..self.config.clock.jump));
                     self.jump_clock(victim, nanos(by));
-                    announcement = format!("{announcement} by {} ms", by.as_millis());
+                    fault.amount_ms = Some(by.as_millis() as u64);
                 }
                 FaultAction::ClockStrobe { is_fast } => {
                     self.set_clock(victim, &|clock, now| clock.strobe(now, *is_fast));
                 }
                 _ => {}
             }
-            self.announce(announcement);
+            self.announce(FaultEvent::Began(fault));
             if action == FaultAction::Disconnect {
                 self.disconnect(victim, false);
             }
@@ -300,11 +295,11 @@ impl Engine<'_> {
             if !matches!(action, FaultAction::Flap { is_cut: false, .. }) {
                 self.links.cuts.heal(&cut.links);
             }
-            self.announce(format!("healed: {}", action.in_words("")));
+            self.announce(FaultEvent::Ended(action.at(&[])));
         }
         for victim in victims {
             self.apply_faults(victim);
-            if action.is_lasting() && self.has_fault(victim, action.class()) {
+            if action.is_lasting() && self.has_fault(victim, action.kind()) {
                 continue;
             }
             match &action {
@@ -322,7 +317,7 @@ impl Engine<'_> {
                 _ => {}
             }
             if action.is_lasting() || matches!(action, FaultAction::Filter(Some(_))) {
-                self.announce(format!("healed: {}", action.announcement(victim)));
+                self.announce(FaultEvent::Ended(action.at(&[victim])));
             }
             // The pause may have delayed the node's boot.
             if action == FaultAction::Pause && !self.is_up(victim) {

@@ -120,9 +120,9 @@ impl TraceHash {
                 hash.word(11 << 60 | here);
                 caller.hash(hash);
             }
-            Plain::Fault { what } => {
+            Plain::Fault { text, .. } => {
                 hash.word(12 << 60 | here);
-                what.hash(hash);
+                text.hash(hash);
             }
             Plain::Chose { choices } => {
                 hash.word(14 << 60 | here);

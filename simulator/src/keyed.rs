@@ -139,7 +139,7 @@ fn nominal(config: &Config) -> Config {
     (network.bandwidth, network.priorities) = (None, None);
     network.delay = Delay::Uniform(network.delay.near());
     (nominal.clock.drift_ppm, nominal.clock.offset) = (0, Duration::ZERO);
-    nominal.nemesis.strikes.clear();
+    nominal.clear_schedules();
     // The scenario's heal time is not a deviation, so it stays.
     nominal.scenario.iter_mut().for_each(|scenario| scenario.rules.clear());
     nominal.scenario = nominal.scenario.filter(|scenario| scenario.heal_at.is_some());
@@ -174,7 +174,7 @@ impl Deviation {
                     ..
                 } = &mut strike.kind
                 {
-                    cut.describe_within(nodes);
+                    cut.partition.shrink_to(nodes);
                 }
                 Some(Deviation::Strike(strike))
             }
@@ -189,7 +189,7 @@ impl Deviation {
     pub(crate) fn uses_fault(&self, fault: Fault) -> bool {
         match self {
             Deviation::Strike(Strike { kind: StrikeKind::Fault { action, .. }, .. }) => {
-                action.class() == fault
+                action.kind() == fault.kind()
             }
             Deviation::Strike(Strike { kind: StrikeKind::Wipe, .. }) => fault == Fault::Wipe,
             Deviation::Strike(_) => fault == Fault::Crash,
@@ -304,7 +304,7 @@ impl fmt::Display for Strike {
             }
             StrikeKind::Wipe => write!(f, "{whom} loses its disk at {at}, and is back after {lasts:?}"),
             StrikeKind::Fault { action, .. } => {
-                f.write_str(&action.in_words(&whom))?;
+                f.write_str(&action.describe(&whom))?;
                 match action {
                     FaultAction::ClockJump | FaultAction::FailedSync | FaultAction::Disconnect => {
                         write!(f, " at {at}")

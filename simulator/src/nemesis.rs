@@ -5,9 +5,9 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use synod_protocol::fault::{FaultKind, InjectedFault};
 use synod_protocol::{NodeId, Time, majority};
 
-use crate::Fault;
 use crate::config::{Config, Strikes};
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, nanos};
@@ -19,7 +19,7 @@ use crate::scenario::{Action, When, Who};
 /// The origin of an injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultSource {
-    Class(Fault),
+    Class(FaultKind),
     /// A rule of the scenario, counted from 0.
     Rule(u16),
     /// A fault among the deviations of the configuration, counted from 0.
@@ -30,10 +30,10 @@ impl FaultSource {
     /// Returns the key for this source's draws. Seeds depend on these numbers.
     fn site(self) -> u64 {
         match self {
-            FaultSource::Class(Fault::Partition) => 1,
-            FaultSource::Class(Fault::OneWay) => 2,
-            FaultSource::Class(Fault::Crash) => 3,
-            FaultSource::Class(Fault::Disk) => 4,
+            FaultSource::Class(FaultKind::Partition) => 1,
+            FaultSource::Class(FaultKind::OneWay) => 2,
+            FaultSource::Class(FaultKind::Crash) => 3,
+            FaultSource::Class(FaultKind::Disk) => 4,
             FaultSource::Class(fault) => 100 + fault as u64,
             FaultSource::Rule(rule) => 10_000 + u64::from(rule),
             // A scripted fault is fully specified, and needs no draws.
@@ -49,7 +49,8 @@ pub(crate) enum Strike {
     Crash {
         /// Each victim, with the nanoseconds for which it stays down.
         victims: Vec<(NodeId, u64)>,
-        announcement: Option<String>,
+        /// The event that precedes the crashes. A single drawn crash has none.
+        announcement: Option<InjectedFault>,
     },
     CrashSoon {
         victims: Vec<NodeId>,
@@ -117,7 +118,7 @@ impl Nemesis {
     /// Plans the next fault of a source. Returns its time, unless there is none or it waits for a predicate.
     pub(crate) fn plan(&mut self, source: FaultSource, config: &Config, now: Time) -> Option<Time> {
         let when = match source {
-            FaultSource::Class(fault) => When::Every(config.nemesis.strikes.get(&fault)?.pause.clone()),
+            FaultSource::Class(fault) => When::Every(config.schedule(fault)?.pause),
             FaultSource::Rule(rule) => config.scenario.as_ref()?.rules.get(usize::from(rule))?.when.clone(),
             FaultSource::Script(_) => return None,
         };
@@ -208,12 +209,12 @@ impl Nemesis {
     /// Chooses the planned fault of a class. Returns `None` if it can never have a victim.
     pub(crate) fn strike_by_class(
         &mut self,
-        fault: Fault,
+        fault: FaultKind,
         favourites: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Strike> {
-        let Strikes { lasts, .. } = config.nemesis.strikes.get(&fault)?;
+        let Strikes { lasts, .. } = &config.schedule(fault)?;
         let mut draws = self.take_draws(FaultSource::Class(fault))?;
         let until = now.after(draws.within(lasts));
         let at_favourite = draws.chance(config.nemesis.at_favourite);
@@ -221,13 +222,16 @@ impl Nemesis {
         let target = favourite.filter(|id| !config.tolerance.spared.contains(id));
         let any_target = |draws: &mut Draws| draws.pick(&config.targets()).copied();
         let cut = match fault {
-            Fault::Crash => return Some(crash(config, target, lasts, draws)),
-            Fault::Wipe => {
+            FaultKind::Crash => return Some(crash(config, target, lasts, draws)),
+            FaultKind::PowerFailure => return Some(crash_together(config, config.targets(), lasts, draws)),
+            FaultKind::Wipe => {
                 let victim = target.or_else(|| any_target(&mut draws));
                 return Some(Strike::Wipe { victim, down_for: nanos(draws.within(lasts)) });
             }
-            Fault::Partition | Fault::Flapping => partition::two_way(config.nodes, favourite, &mut draws),
-            Fault::OneWay => partition::one_way(config.nodes, favourite, &mut draws),
+            FaultKind::Partition | FaultKind::Flapping => {
+                partition::two_way(config.nodes, favourite, &mut draws)
+            }
+            FaultKind::OneWay => partition::one_way(config.nodes, favourite, &mut draws),
             _ => None,
         };
         let action = FaultAction::new(fault, cut)?;
@@ -259,15 +263,21 @@ fn crash(config: &Config, target: Option<NodeId>, lasts: &Range<Duration>, mut d
         let point = if draws.chance(0.5) { CrashPoint::InAStep } else { CrashPoint::InARelease };
         return Strike::CrashSoon { victims, down_for, point };
     }
-    let what = if victims.len() == config.nodes as usize { "power failure" } else { "crash" };
-    let announcement = (victims.len() > 1).then(|| with_names(what, &victims));
-    let victims = victims.into_iter().map(|victim| (victim, nanos(draws.within(lasts)))).collect();
-    Strike::Crash { victims, announcement }
+    crash_together(config, victims, lasts, draws)
 }
 
-/// Formats an announcement, such as `crash n1 n3`.
-pub(crate) fn with_names(what: &str, nodes: &[NodeId]) -> String {
-    nodes.iter().fold(what.to_owned(), |text, id| format!("{text} {id}"))
+/// Crashes the victims now. Each stays down for a time of its own.
+fn crash_together(
+    config: &Config,
+    victims: Vec<NodeId>,
+    lasts: &Range<Duration>,
+    mut draws: Draws,
+) -> Strike {
+    let kind =
+        if victims.len() == config.nodes as usize { FaultKind::PowerFailure } else { FaultKind::Crash };
+    let announcement = (victims.len() > 1).then(|| InjectedFault::new(kind, &victims));
+    let victims = victims.into_iter().map(|victim| (victim, nanos(draws.within(lasts)))).collect();
+    Strike::Crash { victims, announcement }
 }
 
 /// Faults by rule.
@@ -300,27 +310,27 @@ fn by_action(
     let first = *victims.first()?;
     let aimed = (action.who != Who::Any).then_some(first);
     let is_a_side = (2..nodes as usize).contains(&victims.len());
-    let cut = match (action.does, action.shape) {
-        (Fault::Crash, _) => {
-            let announcement = Some(with_names("crash", &victims));
+    let cut = match (action.does.kind(), action.shape) {
+        (FaultKind::Crash, _) => {
+            let announcement = Some(InjectedFault::new(FaultKind::Crash, &victims));
             let down = |victim| (victim, nanos(draws.within(&action.lasts)));
             return Some(Strike::Crash { victims: victims.into_iter().map(down).collect(), announcement });
         }
-        (Fault::Wipe, _) => {
+        (FaultKind::Wipe, _) => {
             return Some(Strike::Wipe { victim: Some(first), down_for: nanos(draws.within(&action.lasts)) });
         }
-        (Fault::OneWay, _) => partition::one_way(nodes, aimed, &mut draws),
-        (Fault::Partition | Fault::Flapping, None | Some(Shape::Halves)) if is_a_side => {
+        (FaultKind::OneWay, _) => partition::one_way(nodes, aimed, &mut draws),
+        (FaultKind::Partition | FaultKind::Flapping, None | Some(Shape::Halves)) if is_a_side => {
             Some(partition::separated(nodes, &victims))
         }
-        (Fault::Partition | Fault::Flapping, Some(shape)) => {
+        (FaultKind::Partition | FaultKind::Flapping, Some(shape)) => {
             partition::shaped(shape, nodes, aimed, &mut draws)
         }
-        (Fault::Partition | Fault::Flapping, None) => partition::two_way(nodes, aimed, &mut draws),
+        (FaultKind::Partition | FaultKind::Flapping, None) => partition::two_way(nodes, aimed, &mut draws),
         _ => None,
     };
-    let action = match action.does {
-        Fault::Filter => FaultAction::Filter(action.kind.clone()),
+    let action = match action.does.kind() {
+        FaultKind::Filter => FaultAction::Filter(action.kind.clone()),
         // A cut may need more nodes than there are.
         other => FaultAction::new(other, cut)?,
     };

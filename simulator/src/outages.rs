@@ -1,36 +1,44 @@
 //! Tracks the active faults, for an observer that sees only what the simulator announces.
-use synod_protocol::NodeId;
-
-use crate::partition;
-
-/// The announcement prefixes of faults that affect a node until the last one of their class ends.
-const OF_A_NODE: [&str; 7] =
-    ["slow disk ", "full disk ", "crash loop ", "paused ", "slow node ", "strobed clock ", "clogged "];
+use synod_protocol::fault::{FaultEvent, InjectedFault, Timing};
+use synod_protocol::{NodeId, compat};
 
 /// The nodes that are down, and the faults that have begun and not ended. Loss, delay and drift last for the whole run, and are not
 /// among them.
 #[derive(Clone, Debug, Default)]
 pub struct Outages {
-    announced: Vec<String>,
+    active: Vec<InjectedFault>,
     down: Vec<NodeId>,
 }
 
 impl Outages {
-    /// Records the text of a [`StepKind::Fault`](synod_protocol::StepKind::Fault).
-    pub fn announce(&mut self, what: &str) {
-        if what == "healed: everything" {
-            self.announced.clear();
-        } else if let Some(healed) = what.strip_prefix("healed: ") {
-            let place = self.announced.iter().position(|open| open == healed);
-            place.into_iter().for_each(|place| drop(self.announced.remove(place)));
-        } else if OF_A_NODE.iter().any(|start| what.starts_with(start)) {
-            // Overlapping faults of one class at one node announce a single end.
-            self.announced.retain(|open| open != what);
-            self.announced.push(what.to_owned());
-        } else if partition::is_announced_by(what) || what.starts_with("no ") && what.contains(" from or to ")
-        {
-            self.announced.push(what.to_owned());
+    /// Records the beginning or the end of a fault.
+    pub fn record(&mut self, event: &FaultEvent) {
+        match event {
+            FaultEvent::Began(fault) if fault.kind.timing() == Timing::Interval => {
+                // Each partition and filter has an end of its own. Other faults of one kind that overlap at a node share their end.
+                let has_own_end = fault.partition.is_some() || fault.message_kind.is_some();
+                if has_own_end || !self.active.contains(fault) {
+                    self.active.push(fault.clone());
+                }
+            }
+            FaultEvent::Ended(fault) => {
+                if let Some(index) = self.active.iter().position(|active| active == fault) {
+                    self.active.remove(index);
+                }
+            }
+            FaultEvent::AllEnded => self.active.clear(),
+            _ => {}
         }
+    }
+
+    /// Does the same as [`record`](Outages::record), given only the text of a [`StepKind::Fault`](synod_protocol::StepKind::Fault).
+    pub fn announce(&mut self, what: &str) {
+        self.record(&compat::parse_fault(what, compat::Members::default()));
+    }
+
+    /// Returns the faults that have begun and not ended, oldest first.
+    pub fn active_faults(&self) -> &[InjectedFault] {
+        &self.active
     }
 
     /// Records that a node has booted, or has gone down.
@@ -41,6 +49,6 @@ impl Outages {
 
     /// Returns whether a node is down or a fault is in effect.
     pub fn is_any(&self) -> bool {
-        !self.announced.is_empty() || !self.down.is_empty()
+        !self.active.is_empty() || !self.down.is_empty()
     }
 }

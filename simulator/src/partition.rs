@@ -1,35 +1,50 @@
 //! Shapes of partitions, after Jepsen's.
 use serde::{Deserialize, Serialize};
-use synod_protocol::{NodeId, majority};
+use synod_protocol::{NodeId, compat, fault::Partition, majority};
 
 use crate::draw::Draws;
 
-/// A set of directed links that are cut, with a description. Files store the description under `story`.
+/// A partition with the directed links that it cuts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "StoredCut", try_from = "StoredCut")]
 pub(crate) struct Cut {
     pub(crate) links: Vec<(NodeId, NodeId)>,
-    #[serde(rename = "story")]
-    pub(crate) description: String,
-    pub(crate) is_one_way: bool,
+    pub(crate) partition: Partition,
 }
 
 impl Cut {
-    /// Removes the nodes above `nodes` from the description.
-    pub(crate) fn describe_within(&mut self, nodes: u32) {
-        let is_there = |name: &&str| {
-            !name.strip_prefix('n').is_some_and(|id| id.parse::<u32>().is_ok_and(|id| id > nodes))
-        };
-        let among = |text: &str, separator| {
-            text.split(separator).filter(is_there).collect::<Vec<_>>().join(separator)
-        };
-        self.description = if let Some(circle) = self.description.strip_prefix(RING) {
-            format!("{RING}{}", among(circle, " - "))
-        } else if let Some((sides, bridge)) = self.description.split_once(BRIDGED) {
-            let bridge = if is_there(&bridge) { format!("{BRIDGED}{bridge}") } else { String::new() };
-            among(sides, " ") + &bridge
-        } else {
-            among(&self.description, " ")
-        };
+    pub(crate) fn is_one_way(&self) -> bool {
+        matches!(self.partition, Partition::OneWay { .. })
+    }
+}
+
+/// A [`Cut`] as replay files store it.
+#[derive(Serialize, Deserialize)]
+struct StoredCut {
+    links: Vec<(NodeId, NodeId)>,
+    #[serde(rename = "story")]
+    text: String,
+    is_one_way: bool,
+}
+
+impl From<Cut> for StoredCut {
+    fn from(cut: Cut) -> StoredCut {
+        StoredCut {
+            is_one_way: cut.is_one_way(),
+            text: compat::partition_text(&cut.partition),
+            links: cut.links,
+        }
+    }
+}
+
+impl TryFrom<StoredCut> for Cut {
+    type Error = String;
+
+    fn try_from(StoredCut { links, text, .. }: StoredCut) -> Result<Cut, String> {
+        match compat::parse_partition(&text, compat::Members::default()) {
+            Some(partition) => Ok(Cut { links, partition }),
+            None => Err(format!("\"{text}\" is not a partition; write its sides, as in \"cut n1 | n2 n3\"")),
+        }
     }
 }
 
@@ -114,34 +129,17 @@ fn shuffled(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) -> Vec<Nod
     ids
 }
 
-/// Returns whether the announcement is about a partition, flapping or not.
-pub(crate) fn is_announced_by(announcement: &str) -> bool {
-    let description = announcement.strip_prefix(FLAPPING).unwrap_or(announcement);
-    [CUT, RING, ONE_WAY].into_iter().any(|kind| description.starts_with(kind))
-}
-
-/// The prefixes of the descriptions.
-const CUT: &str = "cut ";
-const RING: &str = "ring of majorities ";
-const ONE_WAY: &str = "one-way cut ";
-/// Precedes the node that reaches both sides.
-const BRIDGED: &str = ", bridged by ";
-pub(crate) const FLAPPING: &str = "flapping: ";
-
 fn halves(some: &[NodeId], others: &[NodeId]) -> Cut {
-    Cut {
-        links: both_ways(some, others),
-        description: format!("{CUT}{} | {}", names(others), names(some)),
-        is_one_way: false,
-    }
+    let partition = Partition::TwoWay { sides: [sorted(others), sorted(some)], bridge: None };
+    Cut { links: both_ways(some, others), partition }
 }
 
 /// Returns a cut in which the last node sees all others, which fall into two groups.
 fn bridge(ids: &[NodeId]) -> Cut {
     let (bridge, rest) = ids.split_last().expect("three nodes or more");
     let (some, others) = rest.split_at(rest.len() / 2);
-    let description = format!("{CUT}{} | {}{BRIDGED}{bridge}", names(some), names(others));
-    Cut { links: both_ways(some, others), description, is_one_way: false }
+    let partition = Partition::TwoWay { sides: [sorted(some), sorted(others)], bridge: Some(*bridge) };
+    Cut { links: both_ways(some, others), partition }
 }
 
 /// Returns a cut in which each node sees itself and its neighbours on a circle. That is a majority, and a different one for each.
@@ -156,13 +154,12 @@ fn ring(ids: &[NodeId]) -> Cut {
     let links = places()
         .flat_map(|a| places().filter(move |&b| is_far(a, b)).map(move |b| (ids[a], ids[b])))
         .collect();
-    let circle: Vec<String> = ids.iter().map(NodeId::to_string).collect();
-    Cut { links, description: format!("{RING}{}", circle.join(" - ")), is_one_way: false }
+    Cut { links, partition: Partition::Ring(ids.to_vec()) }
 }
 
 fn directed(from: &[NodeId], to: &[NodeId]) -> Cut {
     let links = pairs(from, to).collect();
-    Cut { links, description: format!("{ONE_WAY}{} -> {}", names(from), names(to)), is_one_way: true }
+    Cut { links, partition: Partition::OneWay { from: sorted(from), to: sorted(to) } }
 }
 
 fn both_ways(some: &[NodeId], others: &[NodeId]) -> Vec<(NodeId, NodeId)> {
@@ -173,27 +170,8 @@ fn pairs<'a>(from: &'a [NodeId], to: &'a [NodeId]) -> impl Iterator<Item = (Node
     from.iter().flat_map(move |&from| to.iter().map(move |&to| (from, to)))
 }
 
-fn names(ids: &[NodeId]) -> String {
+fn sorted(ids: &[NodeId]) -> Vec<NodeId> {
     let mut sorted = ids.to_vec();
     sorted.sort_unstable();
-    sorted.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn descriptions_name_only_nodes_that_are_there() {
-        for (description, within) in [
-            ("cut n1 n5 | n2 n4, bridged by n3", "cut n1 | n2 n4, bridged by n3"),
-            ("cut n1 n3 | n2 n4, bridged by n5", "cut n1 n3 | n2 n4"),
-            ("one-way cut n5 n4 -> n2 n10", "one-way cut n4 -> n2"),
-            ("ring of majorities n5 - n1 - n4 - n2 - n3", "ring of majorities n1 - n4 - n2 - n3"),
-        ] {
-            let mut cut = Cut { links: Vec::new(), description: description.to_owned(), is_one_way: false };
-            cut.describe_within(4);
-            assert_eq!(cut.description, within);
-        }
-    }
+    sorted
 }

@@ -4,21 +4,14 @@
 //! An observer cannot check liveness, because it sees only steps, and a stuck cluster lacks them.
 use std::time::Duration;
 
-use synod_protocol::{NodeId, Place, Time, Violation};
+use synod_protocol::fault::{self, FaultEvent};
+use synod_protocol::{NodeId, Place, Time, Violation, compat};
 
 use crate::engine::{Engine, Event, place};
 use crate::group::drawn_core;
-use crate::nemesis::with_names;
 use crate::network::{Cuts, LinkModel};
 use crate::outcome::Liveness;
 use crate::stream::Plain;
-
-/// The announcement of the end of fault injection.
-const LIVENESS: &str = "liveness phase:";
-
-pub(crate) fn is_announced_by(announcement: &str) -> bool {
-    announcement.starts_with(LIVENESS)
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
@@ -67,8 +60,8 @@ impl Engine<'_> {
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
         let (core, mut others) = drawn_core(&self.config, &self.nemesis.groups, self.comes_back, &lost);
         // Liars fall silent in every other run, and go on lying in the rest.
-        let go_on = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
-        others.retain(|id| !(go_on && self.config.liars.plan.is_liar(*id)));
+        let byzantine_active = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
+        others.retain(|id| !(byzantine_active && self.config.liars.plan.is_liar(*id)));
         if self.too_few_are_left(&core) {
             return;
         }
@@ -79,16 +72,16 @@ impl Engine<'_> {
         self.end_traffic();
         self.links.cuts = Cuts::around(&others, self.config.nodes);
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
-        self.heal_nodes(&core, if go_on { "healed, and the liars go on" } else { "healed" });
+        self.heal_nodes(&core, fault::Phase::liveness(core.clone(), others, byzantine_active));
         if !self.too_few_are_left(&core) {
             self.wake_idle_clients();
         }
     }
 
     /// Ends all faults of these nodes, announces that, and boots those that are down.
-    fn heal_nodes(&mut self, ids: &[NodeId], healed: &str) {
+    fn heal_nodes(&mut self, ids: &[NodeId], phase: fault::Phase) {
         ids.iter().for_each(|&id| self.recover(id));
-        self.announce(format!("{} {healed}", with_names(LIVENESS, ids)));
+        self.announce(FaultEvent::Phase(phase));
         for &id in ids {
             if !self.is_up(id) {
                 self.boot(id);
@@ -158,7 +151,7 @@ impl Engine<'_> {
         let is_back = |id: &NodeId| !core.contains(id) && !self.servers[place(*id)].has_ended;
         let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_back).collect();
         if !others.is_empty() {
-            self.heal_nodes(&others, "healed too");
+            self.heal_nodes(&others, fault::Phase::convergence(others.clone()));
         }
         self.check_convergence();
     }
@@ -196,7 +189,8 @@ impl Engine<'_> {
         self.phase = Phase::Over;
     }
 
-    pub(crate) fn announce(&mut self, what: String) {
-        self.emit(Place::Network, Plain::Fault { what: &what });
+    /// Emits the step that tells observers about a fault or a phase.
+    pub(crate) fn announce(&mut self, event: FaultEvent) {
+        self.emit(Place::Network, Plain::Fault { event: &event, text: &compat::fault_text(&event) });
     }
 }

@@ -3,9 +3,9 @@ use std::collections::BTreeMap;
 use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Node, Nodes, Observer, Step, StepKind, Violation, verdicts::Verdicts};
+use synod_protocol::{Node, Nodes, Observer, Step, Violation, fault::FaultEvent, verdicts::Verdicts};
 
-use crate::{partition, phase};
+use crate::Outages;
 
 /// Detects an algorithm's coverage goals.
 pub trait Sometimes<N: Node> {
@@ -18,24 +18,26 @@ pub trait Sometimes<N: Node> {
 
 /// Tracks the active partitions from the simulator's announcements. Some coverage goals count only during a partition.
 #[derive(Clone, Debug, Default)]
-pub struct Partitions(Vec<String>);
+pub struct Partitions(Outages);
 
 impl Partitions {
     /// Updates the partitions. Call this for every step.
-    pub fn watch<N: Node>(&mut self, step: &Step<'_, N>) {
-        let StepKind::Fault { what } = &step.what else { return };
-        if let Some(healed) = what.strip_prefix("healed: ") {
-            let healed = self.0.iter().position(|cut| cut == healed);
-            healed.into_iter().for_each(|place| drop(self.0.remove(place)));
-        } else if partition::is_announced_by(what) {
-            self.0.push(what.to_string());
-        } else if phase::is_announced_by(what) {
-            self.0.clear();
+    pub fn observe<N: Node>(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) {
+        match step.fault_event(nodes).as_deref() {
+            Some(FaultEvent::Phase(_)) => self.0 = Outages::default(),
+            Some(event) => self.0.record(event),
+            None => {}
         }
     }
 
+    /// Does the same as [`observe`](Partitions::observe), for a step without its nodes.
+    pub fn watch<N: Node>(&mut self, step: &Step<'_, N>) {
+        self.observe(step, Nodes::new(&[]));
+    }
+
+    /// Returns whether a partition is active.
     pub fn is_any(&self) -> bool {
-        !self.0.is_empty()
+        self.0.active_faults().iter().any(|fault| fault.partition.is_some())
     }
 }
 
@@ -136,7 +138,7 @@ impl<S> Counting<S> {
 
 impl<N: Node, S: Sometimes<N>> Observer<N> for Counting<S> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        self.is_over |= matches!(&step.what, StepKind::Fault { what } if phase::is_announced_by(what));
+        self.is_over |= matches!(step.fault_event(nodes).as_deref(), Some(FaultEvent::Phase(_)));
         if !self.is_over {
             self.sometimes.watch(step, nodes, &mut self.tally);
         }

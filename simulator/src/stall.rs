@@ -1,9 +1,9 @@
 //! Nodes that are paused for a while, or need time for each step. What arrives meanwhile waits in order.
 use std::collections::VecDeque;
 
+use synod_protocol::fault::FaultKind;
 use synod_protocol::{NodeId, Time};
 
-use crate::Fault;
 use crate::cluster::TimerId;
 use crate::draw::{Key, Site, Span};
 use crate::engine::{Engine, Event, place};
@@ -51,7 +51,8 @@ impl Stalls {
 impl Engine<'_> {
     /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing to handle.
     pub(crate) fn set_pace(&mut self, id: NodeId) {
-        let (is_paused, is_slow) = (self.has_fault(id, Fault::Pause), self.has_fault(id, Fault::SlowNode));
+        let (is_paused, is_slow) =
+            (self.has_fault(id, FaultKind::Pause), self.has_fault(id, FaultKind::SlowNode));
         if !self.is_up(id) || !is_paused && !is_slow {
             return self.resume(id);
         }

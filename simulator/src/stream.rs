@@ -1,7 +1,9 @@
 //! The stream of steps. Each step is numbered and hashed, and the first violation ends the stream.
 use std::hash::Hash;
 
-use synod_protocol::{Caller, Choice, Loss, Node, PacketId, Place, StepKind, Time, Violation};
+use synod_protocol::{
+    Caller, Choice, Loss, Node, PacketId, Place, StepKind, Time, Violation, fault::FaultEvent,
+};
 
 use crate::hash::TraceHash;
 
@@ -30,11 +32,16 @@ pub(crate) enum Plain<'a> {
     Ended { why: &'a str },
     Wiped,
     GaveUp { caller: Caller },
-    Fault { what: &'a str },
+    Fault { event: &'a FaultEvent, text: &'a str },
     Chose { choices: &'a [Choice] },
 }
 
 impl<'a> Plain<'a> {
+    #[inline]
+    pub(crate) fn fault_event(self) -> Option<&'a FaultEvent> {
+        if let Plain::Fault { event, .. } = self { Some(event) } else { None }
+    }
+
     #[inline]
     pub(crate) fn typed<N: Node>(self) -> StepKind<'a, N> {
         match self {
@@ -46,7 +53,7 @@ impl<'a> Plain<'a> {
             Plain::Ended { why } => StepKind::Ended { why: why.into() },
             Plain::Wiped => StepKind::Wiped,
             Plain::GaveUp { caller } => StepKind::GaveUp { caller },
-            Plain::Fault { what } => StepKind::Fault { what: what.into() },
+            Plain::Fault { text, .. } => StepKind::Fault { what: text.into() },
             Plain::Chose { choices } => StepKind::Chose { choices: choices.into() },
         }
     }

@@ -1,7 +1,7 @@
 //! Injects and ends the faults that the nemesis has planned.
+use synod_protocol::fault::{FaultEvent, FaultKind};
 use synod_protocol::{NodeId, Time, Violation};
 
-use crate::Fault;
 use crate::active_faults::ActiveFaults;
 use crate::engine::{Engine, Event};
 use crate::nemesis::{FaultSource, Strike};
@@ -11,7 +11,7 @@ use crate::scenario::When;
 
 impl Engine<'_> {
     pub(crate) fn start_nemesis(&mut self) {
-        Fault::striking().for_each(|fault| self.plan(FaultSource::Class(fault)));
+        FaultKind::scheduled().for_each(|fault| self.plan(FaultSource::Class(fault)));
         if let Some(scenario) = &self.config.scenario {
             let (rules, heal_at) = (scenario.rules.len() as u16, scenario.heal_at);
             (0..rules).for_each(|rule| self.plan(FaultSource::Rule(rule)));
@@ -61,7 +61,7 @@ impl Engine<'_> {
             Some(Strike::Crash { victims, announcement }) => {
                 self.nemesis.took_down(source, victims.len());
                 if let Some(announcement) = announcement {
-                    self.announce(announcement);
+                    self.announce(FaultEvent::Began(announcement));
                 }
                 for (victim, down_for) in victims {
                     self.crash_now(source, victim, down_for);
@@ -143,7 +143,7 @@ impl Engine<'_> {
         if self.phase != Phase::Safety {
             return;
         }
-        self.announce("healed: everything".into());
+        self.announce(FaultEvent::AllEnded);
         // The faults end now, and not at the times that were drawn for their ends.
         self.servers.iter_mut().for_each(|server| server.active_faults = ActiveFaults::default());
         for fault in self.nemesis.end() {

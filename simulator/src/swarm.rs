@@ -19,8 +19,8 @@ impl Config {
         for &fault in faults {
             let mut draws = Draws::new(self.seed, Site::Swarm, fault as u64, 0);
             let is_on = draws.chance(if fault <= Fault::Clock { 0.75 } else { 0.4 });
-            let hardness = is_on.then(|| draws.unit());
-            self.set(fault, hardness);
+            let intensity = is_on.then(|| draws.unit());
+            self.set(fault, intensity);
         }
         // Some delays are exponential instead: most packets are a little late, instead of a few by much.
         let mut tail = Draws::new(self.seed, Site::Swarm, TAIL, 0);

@@ -5,7 +5,7 @@ use std::mem::ManuallyDrop;
 
 use synod_protocol::{
     self as protocol, Answer, Caller, ClientCall, ClientId, Effects, Message, Node, NodeId, Nodes, Observer,
-    PacketId, Place, Step, StepKind, Time,
+    PacketId, Place, Step, StepKind, Time, fault::FaultEvent,
 };
 use synod_runtime_log::codec;
 
@@ -76,14 +76,15 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
 
     /// Shows the observer a step that was hashed. After a violation nothing is shown, because the run ends there.
     #[inline]
-    fn show(&mut self, stream: &mut Stream, step: &Step<'_, N>) {
+    fn show(&mut self, stream: &mut Stream, step: &Step<'_, N>, fault_event: Option<&FaultEvent>) {
         if stream.has_failed() {
             return;
         }
         if let Some(index) = stream.advance(self.nodes.len()) {
             stream.hash_state(&self.nodes.get(index));
         }
-        if let Err(violation) = self.observer.observe(step, Nodes::new(&self.nodes).with_liars(self.liars)) {
+        let nodes = Nodes::new(&self.nodes).with_liars(self.liars).with_fault_event(fault_event);
+        if let Err(violation) = self.observer.observe(step, nodes) {
             stream.fail(violation);
         }
     }
@@ -101,7 +102,7 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
     fn show_plain(&mut self, stream: &mut Stream, at: Time, place: Place, what: Plain<'_>) {
         // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would take time in each step.
         let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.typed() });
-        self.show(stream, &step);
+        self.show(stream, &step, what.fault_event());
     }
 }
 
@@ -178,7 +179,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
                 turn.stream.fail(violation(
                     id,
                     at,
-                    &describe_input(&self.observed.observer, input),
+                    Some(&describe_input(&self.observed.observer, input)),
                     &assertion,
                 ));
                 return None;
@@ -193,7 +194,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         }
         let (input, effects) = (Cow::Borrowed(input), Cow::Borrowed(effects));
         let what = StepKind::Handled { clock, packet: packet_id, input, effects, view };
-        self.observed.show(turn.stream, &Step { number, at, place: Place::Node(id), what });
+        self.observed.show(turn.stream, &Step { number, at, place: Place::Node(id), what }, None);
         if let Some(packet) = packet {
             self.payloads.free(packet.payload);
         }
@@ -221,7 +222,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         }
         match booted {
             Ok(booted) => self.booted = Some(booted),
-            Err(assertion) => turn.stream.fail(violation(id, turn.now, "booting", &assertion)),
+            Err(assertion) => turn.stream.fail(violation(id, turn.now, None, &assertion)),
         }
         self.booted.is_some()
     }
@@ -237,7 +238,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         }
         let what =
             StepKind::Booted { clock, records, effects: effects.into(), view, durable: Some(disk.fold()) };
-        self.observed.show(stream, &Step { number, at, place: Place::Node(id), what });
+        self.observed.show(stream, &Step { number, at, place: Place::Node(id), what }, None);
         self.take_effects();
         number
     }
@@ -359,7 +360,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         }
         let what = StepKind::Called { packet: id, caller, request: Cow::Borrowed(request) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
-        self.observed.show(stream, &ManuallyDrop::new(step));
+        self.observed.show(stream, &ManuallyDrop::new(step), None);
         let payload = self.payloads.keep(Content::Input(protocol::Input::Request(caller, request.clone())));
         Packet { id, payload }
     }
@@ -378,7 +379,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         }
         let what = StepKind::Returned { packet: packet.id, caller, answer: Cow::Borrowed(answer) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
-        self.observed.show(stream, &ManuallyDrop::new(step));
+        self.observed.show(stream, &ManuallyDrop::new(step), None);
         let answer = match answer {
             Answer::Done(response) => {
                 self.calls[call].returned = Some((at, response.clone()));

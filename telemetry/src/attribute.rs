@@ -64,6 +64,10 @@ pub mod key {
     pub const CLIENT: &str = "synod.client";
     /// The description of a fault.
     pub const FAULT: &str = "synod.fault";
+    /// The kind of a fault that begins or ends, by its name in `--faults`.
+    pub const FAULT_KIND: &str = "synod.fault_kind";
+    /// Whether that fault begins.
+    pub const FAULT_ACTIVE: &str = "synod.fault_active";
     /// The id of a live export.
     pub const RUN: &str = "synod.run";
     pub const SEED: &str = "synod.seed";
@@ -79,9 +83,29 @@ pub mod key {
     // A key that Jaeger defines.
     pub const ADDRESS: &str = "ip";
 
-    pub(super) const OURS: [&str; 20] = [
-        TASK, TRIES, ELECTION, LEFT_OUT, STEP, PACKET, FATE, LOST, DUPLICATE, CAUSE, STORY, TO, TIME, UNTIL,
-        WHY, RECORDS, OUTCOME, ANSWER, CLIENT, FAULT,
+    pub(super) const OURS: [&str; 22] = [
+        TASK,
+        TRIES,
+        ELECTION,
+        LEFT_OUT,
+        STEP,
+        PACKET,
+        FATE,
+        LOST,
+        DUPLICATE,
+        CAUSE,
+        STORY,
+        TO,
+        TIME,
+        UNTIL,
+        WHY,
+        RECORDS,
+        OUTCOME,
+        ANSWER,
+        CLIENT,
+        FAULT,
+        FAULT_KIND,
+        FAULT_ACTIVE,
     ];
 }
 

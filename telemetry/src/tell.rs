@@ -4,7 +4,9 @@
 //! outputs are sent. Handling takes no time, so a step's length is its wait for fsync (rule 1 of the contract).
 use std::{collections::BTreeMap, marker::PhantomData};
 
-use synod_protocol::{Input, Message as _, Node, NodeId, PacketId, Place, Step, StepKind, Time};
+use synod_protocol::{
+    Input, Message as _, Node, NodeId, Nodes, PacketId, Place, Step, StepKind, Time, fault::FaultEvent,
+};
 use thiserror::Error;
 
 use crate::{
@@ -106,6 +108,18 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     /// # Errors
     /// The step is inconsistent with the earlier ones.
     pub fn step(&mut self, step: &Step<'_, N>) -> Result<(), TellError> {
+        self.step_with_fault(step, step.fault_event(Nodes::new(&[])).as_deref())
+    }
+
+    /// Adds the next step with its [fault event](Step::fault_event), if it has one.
+    ///
+    /// # Errors
+    /// The step is inconsistent with the earlier ones.
+    pub fn step_with_fault(
+        &mut self,
+        step: &Step<'_, N>,
+        event: Option<&FaultEvent>,
+    ) -> Result<(), TellError> {
         (self.number, self.now) = (step.number, step.at);
         self.narrator.watch(step);
         if std::mem::take(&mut self.was_left_out) {
@@ -156,7 +170,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             StepKind::GaveUp { caller } => self.gave_up(*caller),
             StepKind::Fault { what } => {
                 let faults = self.story(Story::plain(Home::Network, "faults"));
-                self.mark(faults, "fault", vec![Attribute::new(key::FAULT, what.to_string())]);
+                self.mark(faults, "fault", fault_attributes(what, event));
                 self.notes.fault(self.now, what);
             }
         }
@@ -224,6 +238,16 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
 
 /// The service of all clients.
 const CLIENTS: &str = "clients";
+
+/// Users search spans by these attributes, so the text is the stable one of the step.
+fn fault_attributes(text: &str, event: Option<&FaultEvent>) -> Vec<Attribute> {
+    let mut attributes = vec![Attribute::new(key::FAULT, text.to_owned())];
+    if let Some(fault) = event.and_then(FaultEvent::fault) {
+        attributes.push(Attribute::new(key::FAULT_KIND, fault.kind.name()));
+        attributes.push(Attribute::new(key::FAULT_ACTIVE, matches!(event, Some(FaultEvent::Began(_)))));
+    }
+    attributes
+}
 
 fn node_of<N: Node>(step: &Step<'_, N>) -> Result<NodeId, TellError> {
     match step.place {

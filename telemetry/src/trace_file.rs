@@ -15,6 +15,7 @@
 //! | `at` | nanoseconds since the run began; never decreases |
 //! | `place` | `{"node":1}`, `{"client":1}` or `"network"` |
 //! | `what` | one of the following, under its name |
+//! | `fault_event` | only beside a `fault`: its [`FaultEvent`], such as `{"began":{"kind":"pause","nodes":[2]}}`. Older files lack it |
 //!
 //! | `what` | fields | at |
 //! |---|---|---|
@@ -35,7 +36,7 @@
 //!
 //! The file of a long run may keep only stretches of it. Where steps are missing on purpose, a line says how many, which nodes are up
 //! after them with which view, and which faults were announced meanwhile:
-//! `{"left_out":4711,"up":[[1,{…}],[3,{…}]],"faults":["cut n1 | n2 n3"]}`. Older files have `left_out` alone.
+//! `{"left_out":4711,"up":[[1,{…}],[3,{…}]],"faults":["cut n1 | n2 n3"],"fault_events":[{…}]}`. Older files lack the later keys.
 //!
 //! The format belongs to this crate and not to the simulator, because all harnesses emit steps, and no harness
 //! knows another.
@@ -46,7 +47,7 @@ use std::{
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use synod_protocol::{Node, NodeId, Nodes, Step, liars::Liars};
+use synod_protocol::{Node, NodeId, Nodes, Step, compat, fault::FaultEvent, liars::Liars};
 use thiserror::Error;
 
 /// The version of the format. A reader rejects any other.
@@ -141,6 +142,46 @@ struct LeftOut<'a, V> {
     up: Vec<(NodeId, V)>,
     /// The faults that were announced meanwhile.
     faults: &'a [String],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    fault_events: &'a [FaultEvent],
+}
+
+/// The key of a step's fault event, which is the last in its line.
+const FAULT_EVENT: &str = r#","fault_event":"#;
+
+/// Appends the line of a step to `out`.
+///
+/// # Errors
+/// Fails if a value of the algorithm has no JSON form.
+#[doc(hidden)]
+pub fn append_step<N: Node>(
+    out: &mut Vec<u8>,
+    step: &Step<'_, N>,
+    event: Option<&FaultEvent>,
+) -> serde_json::Result<()> {
+    serde_json::to_writer(&mut *out, step)?;
+    end_line(out, event)
+}
+
+/// Adds the event to the JSON object at the end of `out`. A wrapper with `serde(flatten)` would compile each algorithm's types again.
+fn end_line(out: &mut Vec<u8>, event: Option<&FaultEvent>) -> serde_json::Result<()> {
+    if let Some(event) = event {
+        out.pop();
+        out.extend(FAULT_EVENT.as_bytes());
+        serde_json::to_writer(&mut *out, event)?;
+        out.push(b'}');
+    }
+    out.push(b'\n');
+    Ok(())
+}
+
+/// Returns a line of a [`Writer`] without its fault event, if it has one. Replay files store hashes of lines in that form.
+#[doc(hidden)]
+pub fn without_fault_event(line: &[u8]) -> Option<String> {
+    // The third field decides, because an algorithm's values may have keys of any name.
+    line.split(|byte| *byte == b',').nth(2).filter(|field| *field == br#""place":"network""#)?;
+    let (step, _) = str::from_utf8(line).ok()?.split_once(FAULT_EVENT)?;
+    Some(format!("{step}}}\n"))
 }
 
 /// Writes a header and then the steps. The output should be buffered.
@@ -160,8 +201,18 @@ impl<W: Write> Writer<W> {
         Ok(writer)
     }
 
+    /// Writes a step. A fault gets only its text; see [`step_with_fault`](Writer::step_with_fault).
     pub fn step<N: Node>(&mut self, step: &Step<'_, N>) -> Result<(), TraceFileError> {
-        self.line(step)
+        self.step_with_fault(step, None)
+    }
+
+    /// Writes a step with its [fault event](Step::fault_event), if it has one.
+    pub fn step_with_fault<N: Node>(
+        &mut self,
+        step: &Step<'_, N>,
+        event: Option<&FaultEvent>,
+    ) -> Result<(), TraceFileError> {
+        self.line_with(step, event)
     }
 
     /// Records that the file omits the next `steps` steps of the run.
@@ -178,7 +229,19 @@ impl<W: Write> Writer<W> {
         faults: &[String],
     ) -> Result<(), TraceFileError> {
         let up = nodes.iter().map(|(id, node)| (id, node.view())).collect();
-        self.line(&LeftOut { left_out: steps, up, faults })
+        self.line(&LeftOut { left_out: steps, up, faults, fault_events: &[] })
+    }
+
+    /// Does the same as [`leave_out_until`](Writer::leave_out_until), and stores the faults as events too.
+    pub fn leave_out_with_faults<N: Node>(
+        &mut self,
+        steps: u64,
+        nodes: Nodes<'_, N>,
+        fault_events: &[FaultEvent],
+    ) -> Result<(), TraceFileError> {
+        let up = nodes.iter().map(|(id, node)| (id, node.view())).collect();
+        let faults: Vec<String> = fault_events.iter().map(compat::fault_text).collect();
+        self.line(&LeftOut { left_out: steps, up, faults: &faults, fault_events })
     }
 
     /// Returns the number of bytes written.
@@ -193,9 +256,18 @@ impl<W: Write> Writer<W> {
     }
 
     fn line(&mut self, value: &impl Serialize) -> Result<(), TraceFileError> {
+        self.line_with(value, None)
+    }
+
+    fn line_with(
+        &mut self,
+        value: &impl Serialize,
+        event: Option<&FaultEvent>,
+    ) -> Result<(), TraceFileError> {
         self.line.clear();
-        serde_json::to_writer(&mut self.line, value).map_err(|error| TraceFileError::Write(error.into()))?;
-        self.line.push(b'\n');
+        serde_json::to_writer(&mut self.line, value)
+            .and_then(|()| end_line(&mut self.line, event))
+            .map_err(|error| TraceFileError::Write(error.into()))?;
         self.written += self.line.len() as u64;
         self.out.write_all(&self.line).map_err(TraceFileError::Write)
     }

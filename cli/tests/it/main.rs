@@ -1,5 +1,6 @@
 //! End-to-end tests of the binary: its output, files, exit codes and errors.
 mod run;
+mod faults;
 mod terminal;
 mod mapreduce;
 mod new;

@@ -291,9 +291,6 @@ fn the_scenario_in_the_docs_is_one() {
     let text = docs.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
     write_file(&here, "docs.toml", text);
     exits(&here, "run raft --seed 1 --ops 100 --sim-time 3s --scenario docs.toml --out o", 0);
-    for fault in synod_simulator::Fault::striking() {
-        assert!(docs.contains(&format!("`{fault}`")), "{fault} is not explained");
-    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ use synod_lab_core::{
 };
 use synod_model_check::Budget;
 use synod_protocol::NodeId;
-use synod_simulator::{Config, Fault};
+use synod_simulator::Config;
 use synod_telemetry::Detail;
 
 use crate::{
@@ -93,6 +93,8 @@ pub(crate) enum Verb {
     Man(ManArgs),
 }
 
+mod faults;
+pub(crate) use faults::Faults;
 mod measure;
 pub(crate) use measure::{MeasureArgs, TableFormat};
 mod liars;
@@ -129,7 +131,7 @@ pub(crate) struct SweepArgs {
     pub shard: Option<Shard>,
 
     /// Fault classes to choose from, as in `synod run` [default: all that the algorithm tolerates]
-    #[arg(long, value_name = "LIST", value_parser = faults)]
+    #[arg(long, value_name = "LIST", value_parser = Faults::parse)]
     pub faults: Option<Faults>,
 
     /// Script the fault injection of every run with a scenario file (docs/scenarios.md)
@@ -409,14 +411,6 @@ impl From<SpanDetail> for Detail {
             SpanDetail::All => Detail::Everything,
         }
     }
-}
-
-/// A list of fault classes. It is not a plain `Vec`, for the same reason as [`Files`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Faults(pub Vec<Fault>);
-
-fn faults(list: &str) -> Result<Faults, String> {
-    Fault::list(list).map(Faults).map_err(|error| error.to_string())
 }
 
 /// A setting and its new value, from `NAME=VALUE`.

@@ -191,32 +191,24 @@ function clientRows({ steps, packets, nodes, lanes, calls: asked }) {
 function faults(film) {
   const { steps, names } = film;
   const found = [], open = new Map();
-  const close = (text, step) => {
-    for (const fault of open.get(text) ?? []) fault.end = step;
-    open.delete(text);
+  const close = (start, end) => {
+    if (open.has(start)) open.get(start).end = end;
+    open.delete(start);
   };
   // One whose end is not recorded may have ended wherever steps are missing.
   const closeAll = (step) => {
-    for (const [text, all] of open) close(text, nextGap(film, all[0].start, step));
+    for (const start of open.keys()) close(start, nextGap(film, start, step));
   };
-  for (let step = 0; step < steps.count; step++) {
-    // Of the faults that were announced where steps are missing, it is known that they were, but not when.
-    const isMissed = steps.kind[step] === KIND.restated && steps.lane[step] < 0;
-    if (steps.kind[step] !== KIND.fault && !isMissed) continue;
+  for (const event of film.fault_rows) {
+    const step = event.row;
+    close(event.ends, step);
+    if (event.ends_all) closeAll(step);
+    if (!event.is_drawn) continue;
     const text = names[steps.detail[step]];
-    if (text.startsWith('healed: ')) {
-      close(text.slice('healed: '.length), step);
-      if (text === 'healed: everything') closeAll(step);
-      continue;
-    }
-    if (/ healed( too)?$/.test(text)) closeAll(step);
-    const cutOff = / healed$/.test(text) ? others(text, film) : sides(text, film);
-    const isCut = cutOff.size > 0 || /^(flapping: )?(cut|one-way cut|ring of majorities) /.test(text);
-    const fault = { start: step, end: isCut ? steps.count - 1 : step, text, isCut, sides: cutOff };
+    const isolates = event.isolated.length > 0;
+    const fault = { start: step, end: step, text, isCut: event.is_cut, isolates, sides: sides(event, film) };
     found.push(fault);
-    if (!isCut) continue;
-    if (!open.has(text)) open.set(text, []);
-    open.get(text).push(fault);
+    if (fault.isCut) open.set(step, fault);
   }
   closeAll(steps.count - 1);
   return found;
@@ -226,23 +218,15 @@ function faults(film) {
 function cutByHand({ steps }, [start, end, nodes]) {
   const text = `${nodes.map((node) => `n${node}`).join(' ')} cut off`;
   const sidesOfCut = new Map(nodes.map((node) => [node - 1, 'cut off']));
-  return { start: Math.max(0, start), end: end ?? steps.count - 1, isOpen: end === null, text, isCut: true, sides: sidesOfCut };
+  return { start: Math.max(0, start), end: end ?? steps.count - 1, isOpen: end === null, text, isCut: true, isolates: true, sides: sidesOfCut };
 }
 
-const nodesIn = (text, { lanes, nodes }) => (text.match(/[\w-]+/g) ?? []).map((word) => lanes.indexOf(word)).filter((lane) => lane >= 0 && lane < nodes);
-
-// The side of a cut on which each node is: "cut n1 n5 | n2 n4, bridged by n3".
-function sides(text, film) {
-  const groups = text.split(/, bridged by/)[0].split(/\||->/);
-  if (groups.length !== 2 || !/\bcut /.test(text)) return new Map();
-  const names = text.includes('->') ? [`not heard by ${groups[1].trim()}`, `does not hear ${groups[0].replace(/.*cut /, '').trim()}`] : ['side A', 'side B'];
-  return new Map(groups.flatMap((group, place) => nodesIn(group, film).map((node) => [node, names[place]])));
-}
-
-// The nodes that stay cut off where only some are healed: "liveness phase: n1 n3 n4 healed".
-function others(text, film) {
-  const healed = nodesIn(text, film);
-  return new Map(Array.from({ length: healed.length ? film.nodes : 0 }, (_, node) => [node, 'cut off']).filter(([node]) => !healed.includes(node)));
+// Returns a label for each node that a cut affects. Nodes on the same side have the same label.
+function sides(event, { lanes }) {
+  if (event.isolated.length) return new Map(event.isolated.map((lane) => [lane, 'cut off']));
+  const [senders, receivers] = event.sides.map((side) => side.map((lane) => lanes[lane]).join(' '));
+  const labels = event.is_one_way ? [`not heard by ${receivers}`, `does not hear ${senders}`] : ['side A', 'side B'];
+  return new Map(event.sides.flatMap((side, index) => side.map((lane) => [lane, labels[index]])));
 }
 
 // The state of a node after a step, as the place of a view: -1 if it is down.

@@ -75,9 +75,9 @@ export class Moments {
   cuts(step) {
     const { faults, nodes } = this.film, pairs = [];
     const open = faults.filter((it) => it.isCut && it.start <= step && (step < it.end || it.isOpen));
-    const splits = ({ sides }, one, other) => {
+    const splits = ({ sides, isolates }, one, other) => {
       const [a, b] = [sides.get(one), sides.get(other)];
-      return a !== b && (a === 'cut off' || b === 'cut off' || Boolean(a && b));
+      return a !== b && (isolates || Boolean(a && b));
     };
     for (let one = 0; one < nodes; one++) {
       for (let other = one + 1; other < nodes; other++) if (open.some((fault) => splits(fault, one, other))) pairs.push([one + 1, other + 1]);

@@ -147,10 +147,10 @@ export class Picture {
   }
 
   // A thick line between neighbouring lanes that a partition has on different sides.
-  drawWalls({ sides }, from, to) {
+  drawWalls({ sides, isolates }, from, to) {
     const { pen, colors, film } = this;
     // A node that is on neither of two sides bridges them.
-    const isApart = (lane) => sides.get(lane) !== sides.get(lane + 1) && [lane, lane + 1].every((it) => sides.has(it) || [...sides.values()][0] === 'cut off');
+    const isApart = (lane) => sides.get(lane) !== sides.get(lane + 1) && [lane, lane + 1].every((it) => sides.has(it) || isolates);
     pen.fillStyle = colors.bad;
     for (let lane = 0; lane + 1 < film.nodes; lane++) {
       if (isApart(lane)) pen.fillRect(from, this.y(lane) + this.lane / 2 - 1.5, to - from, 3);

@@ -1,6 +1,6 @@
 //! A violation, and the shortest path to it that was found.
 use synod_model_check::ASSERTION;
-use synod_protocol::{NodeId, Violation, majority};
+use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, keyed::Deviation};
 
 pub use crate::data::{Counterexample, Course};
@@ -8,7 +8,6 @@ use crate::{
     confirmed_reads::CONFIRMED_READS,
     styles::{BAD, count},
     subject::Subject,
-    verdict::healed_in,
 };
 
 pub mod actions;
@@ -33,6 +32,21 @@ const NOTHING: &str = "Nothing";
 /// `directed by hand`.
 pub fn nothing(origin: impl Into<String>) -> Violation {
     Violation::new(NOTHING, origin)
+}
+
+/// The lines above the diagram of a counterexample.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Headline {
+    /// The violated property and its message.
+    pub violation: String,
+    /// The size of the cluster and the length of the run.
+    pub run: String,
+    /// The faults and delays that the violation needs.
+    pub causes: Vec<String>,
+    /// Hints for the author of the algorithm or of its invariants.
+    pub notes: Vec<String>,
 }
 
 impl Counterexample {
@@ -80,15 +94,22 @@ impl Counterexample {
 
     /// Returns the first lines of a report: the violation, the length of the run, and its faults. `before` is the length before shrinking.
     pub fn headline(&self, before: Option<usize>) -> Vec<String> {
+        let Headline { violation, run, causes, notes } = self.headline_parts(before);
+        [vec![violation, run], causes, notes].concat()
+    }
+
+    /// Returns the [headline](Counterexample::headline) in parts, for a report that shows only some of them.
+    #[doc(hidden)]
+    pub fn headline_parts(&self, before: Option<usize>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
         let Violation { property, story } = &self.violation;
-        let first = match self.is_violated() {
+        let violation = match self.is_violated() {
             true => format!("{BAD}✗ {seed}{}{BAD:#}: {story}", Violation::heading_of(property, story)),
             false => format!("  {story}; nothing was violated"),
         };
         let nodes = self.nodes;
         let deviations = self.deviations().unwrap_or_default();
-        let second = match &self.course {
+        let run = match &self.course {
             Course::Actions(actions) => {
                 let before = before.filter(|before| *before > actions.len());
                 let before = before.map(|before| format!(", shrunk from {before}")).unwrap_or_default();
@@ -107,12 +128,8 @@ impl Counterexample {
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
         let causes = self.open_loop().into_iter().chain(lies).chain(listed).chain(rest);
-        [first, second]
-            .into_iter()
-            .chain(causes)
-            .chain(self.lost_record_note())
-            .chain(self.cut_off_note())
-            .collect()
+        let notes = [self.lost_record_note(), self.cut_off_note()].concat();
+        Headline { violation, run, causes: causes.collect(), notes }
     }
 
     /// Describes the faults of a timed run, as a phrase that follows "with".
@@ -120,7 +137,7 @@ impl Counterexample {
         let before = before.map(|before| format!(" (shrunk from {before})")).unwrap_or_default();
         let mut parts = Vec::new();
         match config.deviations.as_ref().map(Vec::len) {
-            None => parts.extend(config.faults().iter().map(|fault| fault.name().to_owned())),
+            None => parts.extend(config.fault_kinds().iter().map(|fault| fault.name().to_owned())),
             Some(0) => {}
             Some(1) => parts.push(format!("1 fault or timing change{before}")),
             Some(many) => parts.push(format!("{many} faults or timing changes{before}")),
@@ -144,12 +161,12 @@ impl Counterexample {
 
     /// Names the correct nodes that the liveness phase cut off, if the others then failed to make progress.
     fn cut_off(&self) -> Option<String> {
-        let healed = healed_in(&self.violation).filter(|_| self.needs_timing())?;
+        let ViolationKind::Stalled { healed, .. } = self.violation.kind() else { return None };
         let liars = self.liars();
         let correct = (1..=self.nodes).map(NodeId).filter(|id| !liars.is_liar(*id));
         let others: Vec<String> =
-            correct.map(|id| id.to_string()).filter(|id| !healed.contains(&id.as_str())).collect();
-        (!others.is_empty()).then(|| others.join(" "))
+            correct.filter(|id| !healed.contains(id)).map(|id| id.to_string()).collect();
+        (self.needs_timing() && !others.is_empty()).then(|| others.join(" "))
     }
 
     /// Explains why nodes are cut off, and how to prevent it.

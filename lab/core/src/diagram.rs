@@ -12,14 +12,14 @@ use std::marker::PhantomData;
 
 use anstyle::Style;
 use synod_protocol::{
-    Answer, Caller, ClientId, Effect, Input, Message, NodeId, Nodes, Observer, Place, Step, StepKind,
-    Violation, verdicts::Verdicts,
+    Answer, Caller, ClientId, Effect, Input, Message, NodeId, NodePanic, Nodes, Observer, Place, Step,
+    StepKind, Violation, fault::FaultEvent, verdicts::Verdicts,
 };
 
 use crate::{
     simulated::Simulated,
     styles::{BAD, BOLD, DIM, count},
-    summary::with_those_cut_off,
+    summary::without_down_nodes,
 };
 
 /// The assumed width of the terminal.
@@ -70,6 +70,7 @@ struct Row {
     is_bad: bool,
     /// Whether the step is routine, like a heartbeat: it has no record or event, and the node has handled this kind of input before.
     is_quiet: bool,
+    is_timer: bool,
 }
 
 /// A row that corresponds to no step.
@@ -108,47 +109,47 @@ impl<A: Simulated> Diagram<A> {
             }
         }
         let captions = captions.join("; ");
-        let did = match what {
-            StepKind::Booted { records, .. } => Did::Boot { records: *records },
+        let step = match what {
+            StepKind::Booted { records, .. } => NodeStep::Boot { records: *records },
             StepKind::Handled { input, .. } => match &**input {
                 Input::Timer(timer) => {
                     let timer = crate::readable(timer);
                     let kind = timer.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
                     let is_new = self.rows.is_new(id, kind);
-                    Did::Step { from: None, text: format!("{timer} fires"), is_new }
+                    NodeStep::Step { from: None, text: format!("{timer} fires"), is_new, is_timer: true }
                 }
                 Input::Message(from, message) => {
                     let is_new = self.rows.is_new(id, message.kind());
-                    Did::Step { from: Some(*from), text: A::label(message), is_new }
+                    NodeStep::Step { from: Some(*from), text: A::label(message), is_new, is_timer: false }
                 }
                 Input::Request(caller, request) => {
                     let is_again = self.rows.is_asked_again(*caller);
                     let again = if is_again { " again" } else { "" };
                     let text = format!("{} asks{again}: {}", caller.client, A::format_request(request));
                     // A repeated request counts as quiet: clients that get no answer ask again without end.
-                    Did::Step { from: None, text, is_new: !is_again }
+                    NodeStep::Step { from: None, text, is_new: !is_again, is_timer: false }
                 }
             },
-            StepKind::Crashed { records } => Did::Crash { records: *records },
-            StepKind::Wiped => Did::Wipe,
-            StepKind::Ended { why } => Did::End { why },
+            StepKind::Crashed { records } => NodeStep::Crash { records: *records },
+            StepKind::Wiped => NodeStep::Wipe,
+            StepKind::Ended { why } => NodeStep::End { why },
             _ => return,
         };
-        self.rows.node(id, did, records, &captions);
+        self.rows.node(id, step, records, &captions);
     }
 }
 
 /// The type-erased description of a node's step.
-enum Did<'a> {
+enum NodeStep<'a> {
     Boot { records: u64 },
-    Step { from: Option<NodeId>, text: String, is_new: bool },
+    Step { from: Option<NodeId>, text: String, is_new: bool, is_timer: bool },
     Crash { records: u64 },
     Wipe,
     End { why: &'a str },
 }
 
 impl<A: Simulated> Observer<A::Node> for Diagram<A> {
-    fn observe(&mut self, step: &Step<'_, A::Node>, _: Nodes<'_, A::Node>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, A::Node>, nodes: Nodes<'_, A::Node>) -> Result<(), Violation> {
         match (step.place, &step.what) {
             (Place::Node(id), what) => self.node(id, what),
             (Place::Client(client), StepKind::Returned { caller, answer, .. }) => {
@@ -158,13 +159,7 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
                     self.rows.row(Some(caller.via), None, "◀", text);
                 }
             }
-            (_, StepKind::Fault { what }) => {
-                let up = (1..).map(NodeId).zip(&self.rows.is_up).filter(|(_, is_up)| **is_up);
-                let what = with_those_cut_off(what, up.map(|(id, _)| id));
-                // Without the name of the phase there is room for all nodes.
-                let what = what.strip_prefix("liveness phase: ").unwrap_or(&what);
-                self.rows.row(None, None, "", what.to_owned());
-            }
+            _ if let Some(event) = step.fault_event(nodes) => self.rows.fault(&event),
             _ => {}
         }
         Ok(())
@@ -225,18 +220,37 @@ impl Rows {
     }
 
     /// Adds the step in which a node panicked. That step never finished, so only the violation describes it.
-    pub(crate) fn assertion(&mut self, story: &str) {
-        let Some((node, text)) = synod_simulator::panic_step(story) else { return };
-        self.add_extra(ExtraRow { at: Some(node), from: None, text: text.to_owned() }, true);
+    pub(crate) fn panic(&mut self, NodePanic { node, activity, .. }: NodePanic<'_>) {
+        let Some(activity) = activity else { return };
+        self.add_extra(ExtraRow { at: Some(node), from: None, text: activity.to_owned() }, true);
+    }
+
+    fn fault(&mut self, event: &FaultEvent) {
+        let is_up = |id: NodeId| (1..).zip(&self.is_up).any(|(node, is_up)| node == id.0 && *is_up);
+        let text = match without_down_nodes(event, &is_up) {
+            // Without the name of the phase there is room for all nodes.
+            FaultEvent::Phase(phase) => phase.to_string(),
+            event => event.to_string(),
+        };
+        self.row(None, None, "", text);
     }
 
     fn row(&mut self, at: Option<NodeId>, from: Option<NodeId>, mark: &'static str, text: String) {
         let is_bad = mark == CRASH;
-        self.rows.push(Row { lanes: self.is_up.clone(), at, from, mark, text, is_bad, is_quiet: false });
+        self.rows.push(Row {
+            lanes: self.is_up.clone(),
+            at,
+            from,
+            mark,
+            text,
+            is_bad,
+            is_quiet: false,
+            is_timer: false,
+        });
     }
 
     /// Adds a row for what a node did. `records` is how many records it wrote, and `captions` are the events that it noted.
-    fn node(&mut self, id: NodeId, did: Did<'_>, records: u64, captions: &str) {
+    fn node(&mut self, id: NodeId, step: NodeStep<'_>, records: u64, captions: &str) {
         let Some(slot) = (id.0 as usize).checked_sub(1).filter(|slot| *slot < self.is_up.len()) else {
             return;
         };
@@ -244,8 +258,8 @@ impl Rows {
             true => text,
             false => format!("{text}; {captions}"),
         };
-        match did {
-            Did::Boot { records: kept } => {
+        match step {
+            NodeStep::Boot { records: kept } => {
                 let is_first =
                     kept == 0 && self.written[slot] == 0 && !self.rows.iter().any(|row| row.at == Some(id));
                 if !is_first {
@@ -253,13 +267,14 @@ impl Rows {
                 }
                 self.is_up[slot] = true;
             }
-            Did::Step { from, text, is_new } => {
+            NodeStep::Step { from, text, is_new, is_timer } => {
                 self.row(Some(id), from, STEP, and(text));
                 if let Some(row) = self.rows.last_mut() {
                     row.is_quiet = records == 0 && captions.is_empty() && !is_new;
+                    row.is_timer = is_timer;
                 }
             }
-            Did::Crash { records: kept } => {
+            NodeStep::Crash { records: kept } => {
                 let lost = self.written[slot].saturating_sub(kept);
                 let lost =
                     if lost > 0 { format!(", loses {}", count(lost, "record")) } else { String::new() };
@@ -267,11 +282,11 @@ impl Rows {
                 self.written[slot] = kept;
                 self.is_up[slot] = false;
             }
-            Did::Wipe => {
+            NodeStep::Wipe => {
                 self.row(Some(id), None, CRASH, "its disk is replaced by an empty one".to_owned());
                 self.written[slot] = 0;
             }
-            Did::End { why } => {
+            NodeStep::End { why } => {
                 self.row(Some(id), None, CRASH, format!("fails permanently: {why}"));
                 self.is_up[slot] = false;
             }
@@ -287,7 +302,7 @@ impl Rows {
 
     /// Returns the last `most` lines. A long sequence of timers without records or events is folded to its first and last.
     pub fn end(&self, most: usize) -> Vec<String> {
-        let is_tick = |row: &Row| row.is_quiet && row.from.is_none() && row.text.ends_with(" fires");
+        let is_tick = |row: &Row| row.is_quiet && row.is_timer;
         // Each line stands for a range of rows.
         let (mut ranges, mut start) = (Vec::new(), 0);
         for run in self.rows.chunk_by(|one, next| is_tick(one) && is_tick(next)) {

@@ -4,9 +4,7 @@ use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
-use synod_model_check::{
-    BudgetError, Call, CameAbout, CheckError, Checked, Cluster, Counts, Progress, Promise, Way,
-};
+use synod_model_check::{BudgetError, Call, CheckError, Checked, Cluster, Counts, Progress, Promise, Way};
 use synod_protocol::{
     Algorithm, ConfigOf, Node, Time, Violation,
     verdicts::{Verdict, Verdicts},
@@ -27,7 +25,8 @@ pub(crate) mod to_actions;
 mod lies;
 mod small;
 pub(crate) use small::small;
-mod verdicts;
+mod report;
+pub use report::{CheckReport, Exploration};
 
 /// Gives an algorithm named scopes for `synod check`. A test needs only [`ModelCheck`](crate::ModelCheck).
 pub trait Explored: Simulated {
@@ -122,33 +121,6 @@ pub enum OptionError {
     /// The model checker returned an error.
     #[error(transparent)]
     Check(#[from] CheckError),
-}
-
-/// The result of a model check.
-#[derive(Clone, Debug)]
-pub struct Exploration {
-    /// The name of the scope.
-    pub scope: &'static str,
-    /// The scope's one-line description.
-    pub about: &'static str,
-    /// The size of the cluster.
-    pub nodes: u32,
-    /// How the scope is bounded, in a line. The line also names the properties that could not be checked.
-    pub bounds: String,
-    /// The limit on each kind of fault or input, by name.
-    pub budget: Vec<(&'static str, u8)>,
-    /// The statistics of the search, such as the number of states.
-    pub counts: Counts,
-    /// Whether the search visited every reachable state.
-    pub is_exhausted: bool,
-    /// The names of the invariants that were checked.
-    pub always: Vec<&'static str>,
-    /// The coverage goals, and whether the search reached them.
-    pub sometimes: Vec<CameAbout>,
-    /// The violation that was found, if any.
-    pub found: Option<Found>,
-    /// The path to the goal of [`Options::show`], if the search reached it.
-    pub shown: Option<Counterexample>,
 }
 
 /// A violation, as a list of actions.
@@ -251,10 +223,10 @@ fn kept<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
 ///
 /// # Errors
 /// There is no such scope, it needs more nodes, the budget cannot be read, or a node cannot be checked.
-pub fn explore<A: Explored>(
+pub fn model_check<A: Explored>(
     options: &Options,
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
-) -> Result<Exploration, OptionError> {
+) -> Result<CheckReport, OptionError> {
     let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
     let search: Search<A::Node, A::Memory> = |cluster, event, engine, threads, limits, progress, _| {
         cluster.check_showing(event, engine, threads, limits, progress)
@@ -274,12 +246,23 @@ pub fn explore<A: Explored>(
     Ok(explored)
 }
 
+/// Does the same as [`model_check`], and returns the result as an [`Exploration`].
+///
+/// # Errors
+/// It fails as [`model_check`] does.
+pub fn explore<A: Explored>(
+    options: &Options,
+    goes_on: &(dyn Fn(Counts) -> bool + Sync),
+) -> Result<Exploration, OptionError> {
+    model_check::<A>(options, goes_on).map(Exploration::from)
+}
+
 /// Explores a scope under the simulator's invariants, and lists them among the checked properties.
 fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     options: &Options,
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
-) -> Result<Exploration, OptionError> {
+) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
     let mut explored = explore_scope::<A, M>(scope, None, invariants::check::<A, M>, options, goes_on)?;
     let exempt = explored.verdicts();
@@ -320,6 +303,7 @@ pub fn explore_with_invariants<A: Simulated>(
     let scope = Scope { liars: liars::armed::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
     explore_scope::<A, ()>(scope, None, invariants::check::<A, ()>, &options, &|_| true)
+        .map(Exploration::from)
 }
 
 /// Finds an event by its name, which may be written as one word: `a-node-crashed`.
@@ -355,7 +339,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     search: Search<A::Node, M>,
     options: &Options,
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
-) -> Result<Exploration, OptionError> {
+) -> Result<CheckReport, OptionError> {
     let cluster = cluster::<A, M>(scope.clone()).with_symmetry(symmetry);
     let first_steps = cluster.opening().len() as u64;
     let event = match &options.show {
@@ -388,7 +372,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         count(scope.scripts.len() as u64, "client"),
         count(calls as u64, "call")
     );
-    let mut explored = Exploration {
+    let mut explored = CheckReport {
         scope: scope.name,
         about: scope.about,
         nodes: scope.nodes,
@@ -397,6 +381,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         counts: checked.counts,
         is_exhausted: checked.is_exhausted,
         always: checked.always,
+        unchecked: Vec::new(),
         sometimes: checked.sometimes,
         found,
         shown,

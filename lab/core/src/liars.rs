@@ -28,6 +28,8 @@ pub struct Traits {
     pub(crate) mutator: Mutator,
     /// Returns functions of higher modules. They travel here because `Subject` is released and cannot gain a field.
     pub(crate) extension: fn() -> &'static dyn Any,
+    /// Returns the model checker of an `Entry`, which cannot gain a field either.
+    pub(crate) model_checker: fn() -> &'static dyn Any,
 }
 
 impl Traits {
@@ -38,6 +40,7 @@ impl Traits {
             composes: A::COMPOSE.is_some(),
             mutator: Mutator(Some(mutate::mutated::<A>)),
             extension: || &(),
+            model_checker: || &(),
         }
     }
 

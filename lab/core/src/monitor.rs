@@ -83,16 +83,10 @@ impl<N: Node> Clients<N> {
         };
         match self.monitor.returned(operation.client, end.output) {
             Ok(None) => Ok(()),
-            Ok(Some(alarm)) => Err(Violation::new("Linearizability", without_number(&alarm))),
+            Ok(Some(alarm)) => Err(Violation::new("Linearizability", alarm.explanation())),
             Err(error) => Err(refused(error)),
         }
     }
-}
-
-/// Removes the number of the event from an alarm, because it is not the number of the step that ends the run.
-fn without_number(alarm: &synod_linearizability::Alarm) -> String {
-    let text = alarm.to_string();
-    text.split_once(": ").map_or(text.clone(), |(_, rest)| rest.to_owned())
 }
 
 /// Returns the violation for a call that the monitor rejects. Simulated clients make one call at a time, so this is a bug in Synod.

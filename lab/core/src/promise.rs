@@ -9,7 +9,7 @@ use synod_linearizability::{
     self as lin, DataType, HistoryError, Op, Operation, Output,
     transactions::{self, Anomaly, Model, Transaction, TransactionHistory},
 };
-use synod_protocol::{ClientId, Node};
+use synod_protocol::{ClientId, Node, compat};
 use synod_simulator::ClientCall;
 
 pub(crate) mod anomalies;
@@ -317,7 +317,9 @@ impl History {
                     history.len()
                 )),
                 lin::Verdict::NotLinearizable(violation) => Judged::Broken(violation.to_string()),
-                lin::Verdict::Unknown { why, .. } => Judged::Undecided(format!("not decided: {why}")),
+                lin::Verdict::Unknown { why, .. } => {
+                    Judged::Undecided(compat::undecided_text(&why.to_string()))
+                }
                 other => Judged::Undecided(format!("{other:?}")),
             },
             History::Transactions(model, history) => isolated(*model, history),

@@ -5,7 +5,7 @@ use std::{
 };
 
 use serde_json::Value;
-use synod_protocol::{Node, Nodes, Observer, Step, StepKind, Violation};
+use synod_protocol::{Node, Nodes, Observer, Step, Violation, fault::FaultEvent};
 use synod_simulator::{Config, ConfigError};
 use synod_telemetry::{
     Narrator, Spans, TellError, Teller,
@@ -149,7 +149,7 @@ struct Recorder<'a, N: Node> {
     /// How many steps were left out since the last one that was kept.
     left_out: u64,
     /// The faults that were announced in these steps.
-    faults: Vec<String>,
+    faults: Vec<FaultEvent>,
     /// How many steps were kept.
     steps: u64,
     error: Option<RecordError>,
@@ -157,16 +157,15 @@ struct Recorder<'a, N: Node> {
 
 impl<N: Node> Recorder<'_, N> {
     fn record(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), RecordError> {
+        let fault_event = step.fault_event(nodes);
         if let Some(excerpt) = &mut self.excerpt
             && !excerpt.keeps(step.number)
         {
             self.left_out += 1;
-            if let StepKind::Fault { what } = &step.what {
-                self.faults.push(what.to_string());
-            }
+            self.faults.extend(fault_event.as_deref().cloned());
             if excerpt.keeps(step.number + 1) {
                 let left_out = std::mem::take(&mut self.left_out);
-                self.writer.leave_out_until(left_out, nodes, &std::mem::take(&mut self.faults))?;
+                self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;
             }
             if let Some(teller) = &mut self.teller {
                 teller.leave_out(step);
@@ -175,12 +174,12 @@ impl<N: Node> Recorder<'_, N> {
         }
         self.steps += 1;
         let before = self.writer.written();
-        self.writer.step(step)?;
+        self.writer.step_with_fault(step, fault_event.as_deref())?;
         if let Some(excerpt) = &mut self.excerpt {
             excerpt.wrote(self.writer.written() - before);
         }
         if let Some(teller) = &mut self.teller {
-            teller.step(step)?;
+            teller.step_with_fault(step, fault_event.as_deref())?;
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;
+use synod_model_check::Counts;
 use synod_protocol::Time;
 use synod_simulator::{Config, ConfigError, Journal, QueueKind, Scenario, ScenarioError};
 use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
@@ -11,7 +12,10 @@ use crate::conform::recorded;
 use crate::{
     conform::Conforms,
     counterexample::search::{self, Found},
-    explore::{self, Explored, check::Check},
+    explore::{
+        self, CheckReport, Explored, OptionError, Options,
+        check::{Check, ModelChecker},
+    },
     film,
     record::{self, RecordError, Recorded, Wanted},
     run::{self, Run, RunError},
@@ -78,8 +82,10 @@ pub struct Spec {
 impl Entry {
     /// Creates the entry of an algorithm, with a one-line description.
     pub const fn of<A: Simulated>(about: &'static str) -> Entry {
+        let mut subject = Subject::of::<A>();
+        subject.liars.model_checker = || &const { explore::small::<A>() };
         Entry {
-            subject: Subject::of::<A>(),
+            subject,
             about,
             usual: A::usual,
             scenario: lecture::scenario_or_lecture::<A>,
@@ -93,7 +99,7 @@ impl Entry {
             journal: |config, queue| {
                 Journal::of(|steps| Ok(simulation::<A>(config, drawn::<A>(config), steps)?.on(queue)))
             },
-            check: Some(explore::small::<A>()),
+            check: Some(explore::small::<A>().view),
             spec: None,
             contestant: None,
             #[cfg(feature = "nodes")]
@@ -102,19 +108,32 @@ impl Entry {
     }
 
     /// Disables `synod check`, for an algorithm that has too many states even with a few calls.
-    pub const fn unexplored(self) -> Entry {
+    pub const fn unexplored(mut self) -> Entry {
+        self.subject.liars.model_checker = || &();
         Entry { check: None, ..self }
     }
 
     /// Adds the algorithm's own scopes for `synod check`.
-    pub const fn explored<A: Explored>(self) -> Entry {
-        let check = Check {
-            scopes: explore::scopes::<A>,
-            explore: explore::explore::<A>,
-            #[cfg(feature = "stateright")]
-            serve: explore::serve::<A>,
-        };
-        Entry { check: Some(check), ..self }
+    pub const fn explored<A: Explored>(mut self) -> Entry {
+        self.subject.liars.model_checker = || &const { model_checker::<A>() };
+        Entry { check: Some(model_checker::<A>().view), ..self }
+    }
+
+    /// Model-checks one scope. Returns `None` if the algorithm has no [`check`](Entry::check).
+    #[doc(hidden)]
+    pub fn model_check(
+        &self,
+        options: &Options,
+        goes_on: &(dyn Fn(Counts) -> bool + Sync),
+    ) -> Option<Result<CheckReport, OptionError>> {
+        let explore = self.check?.explore;
+        Some(match (self.subject.liars.model_checker)().downcast_ref::<ModelChecker>() {
+            Some(checker) if std::ptr::fn_addr_eq(checker.view.explore, explore) => {
+                (checker.run)(options, goes_on)
+            }
+            // A program may have put a function of its own into the public field.
+            _ => explore(options, goes_on).map(CheckReport::from),
+        })
     }
 
     /// Adds the spec against which `synod conform` checks the algorithm's runs.
@@ -137,6 +156,16 @@ impl Entry {
     pub const fn name(&self) -> &'static str {
         self.subject.name
     }
+}
+
+const fn model_checker<A: Explored>() -> ModelChecker {
+    let view = Check {
+        scopes: explore::scopes::<A>,
+        explore: explore::explore::<A>,
+        #[cfg(feature = "stateright")]
+        serve: explore::serve::<A>,
+    };
+    ModelChecker { run: explore::model_check::<A>, view }
 }
 
 /// An [`Entry`] in the list of this repository's algorithms, with what only that list says of it.

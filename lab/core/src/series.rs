@@ -2,7 +2,9 @@
 //!
 //! The counts cover the whole seconds of the main phase, in which faults are injected. They are taken from every step, so they are complete
 //! also where the files of a long run are not.
-use synod_protocol::{Answer, Caller, Effect, Node, Nodes, Observer, Place, Step, StepKind, Time, Violation};
+use synod_protocol::{
+    Answer, Caller, Effect, Node, Nodes, Observer, Place, Step, StepKind, Time, Violation, fault::FaultEvent,
+};
 use synod_simulator::{Config, Outages};
 
 mod chart;
@@ -140,7 +142,7 @@ impl<N: Node> Counter<N> {
 }
 
 impl<N: Node> Observer<N> for Counter<N> {
-    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let counted = &mut self.counted;
         if !counted.advance(step.at) {
             return Ok(());
@@ -152,7 +154,7 @@ impl<N: Node> Observer<N> for Counter<N> {
                     counted.of_clients.add(COUNTS[2], 1);
                 }
             }
-            (StepKind::Fault { what }, _) => counted.announced(step.at, what),
+            _ if let Some(event) = step.fault_event(nodes) => counted.on_fault(step.at, &event),
             (StepKind::Booted { .. }, Place::Node(node)) => counted.outages.set_up(node, true),
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
                 counted.outages.set_up(node, false)
@@ -208,11 +210,11 @@ impl Counted {
         self.of_clients.add(COUNTS[1], 1);
     }
 
-    fn announced(&mut self, at: Time, what: &str) {
-        if what.starts_with("liveness phase:") {
+    fn on_fault(&mut self, at: Time, event: &FaultEvent) {
+        if let FaultEvent::Phase(_) = event {
             self.end = at.0;
         }
-        self.outages.announce(what);
+        self.outages.record(event);
     }
 
     /// Returns the counts of a run that ended at this time.

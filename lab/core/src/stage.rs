@@ -75,9 +75,10 @@ fn header(algorithm: &str, played: &Counterexample) -> Header {
 struct Tape<'a>(Option<Writer<&'a mut dyn Write>>);
 
 impl<N: Node> Observer<N> for Tape<'_> {
-    fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        let Some(writer) = &mut self.0 else { return Ok(()) };
         // A sink that has seen enough refuses the next step, and an observer can end a run only by a violation.
-        let written = self.0.as_mut().map_or(Ok(()), |writer| writer.step(step));
+        let written = writer.step_with_fault(step, step.fault_event(nodes).as_deref());
         written.map_err(|_| Violation::new("Recording", "no further step is needed"))
     }
 }

@@ -7,7 +7,9 @@ use std::{borrow::Cow, collections::VecDeque};
 
 use serde_json::{Map, Value};
 use synod_protocol::{
-    Effect, Node, NodeId, Nodes, Note, Observer, Place, Step, StepKind, Time, Violation, note::Importance,
+    Effect, Node, NodeId, Nodes, Note, Observer, Place, Step, StepKind, Time, Violation,
+    fault::{FaultEvent, Phase},
+    note::Importance,
     verdicts::Verdicts,
 };
 
@@ -156,12 +158,8 @@ impl<N: Node> Storyteller<N> {
 impl<N: Node> Observer<N> for Storyteller<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let line = match (&step.what, step.place) {
-            // Each crash of a node has a line of its own, so the fault that causes it is only a detail.
-            (StepKind::Fault { what }, _) if what.starts_with("crash n") => {
-                Some(Line::detail(what.to_string()))
-            }
-            (StepKind::Fault { what }, _) => {
-                Some(Line::new(with_those_cut_off(what, nodes.iter().map(|(id, _)| id))))
+            (StepKind::Fault { .. }, _) => {
+                step.fault_event(nodes).map(|event| fault_line(&event, &|id| nodes.get(id).is_some()))
             }
             (StepKind::Crashed { .. }, Place::Node(node)) => Some(Line::new(format!("{node} crashes"))),
             (StepKind::Booted { records, .. }, Place::Node(node)) if step.at > Time::ZERO => {
@@ -263,17 +261,19 @@ impl Story {
     }
 }
 
-/// Completes the description of a fault. For the liveness phase, the simulator names the nodes that it heals. The others that are up are
-/// cut off from then on, which explains a change of leader.
-pub(crate) fn with_those_cut_off(what: &str, up: impl Iterator<Item = NodeId>) -> String {
-    // The others may be healed later, and are not cut off then: `liveness phase: n2 healed too`.
-    if !what.starts_with("liveness phase:") || !what.ends_with(" healed") {
-        return what.to_owned();
+fn fault_line(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> bool) -> Line {
+    let text = without_down_nodes(event, is_up).to_string();
+    // Each crash of a node has a line of its own, so the fault that causes it is only a detail.
+    if event.is_crash() { Line::detail(text) } else { Line::new(text) }
+}
+
+/// Keeps only the running nodes among those that the liveness phase cuts off. A report has already said that the others crashed.
+pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> bool) -> FaultEvent {
+    let mut event = event.clone();
+    if let FaultEvent::Phase(Phase::Liveness { cut_off, .. }) = &mut event {
+        cut_off.retain(|id| is_up(*id));
     }
-    let names: Vec<String> = up.map(|id| id.to_string()).collect();
-    let others: Vec<&str> =
-        names.iter().map(String::as_str).filter(|name| !what.split(' ').any(|word| word == *name)).collect();
-    if others.is_empty() { what.to_owned() } else { format!("{what}, {} cut off", others.join(" ")) }
+    event
 }
 
 #[cfg(test)]
@@ -290,11 +290,12 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_are_not_healed_are_cut_off() {
-        let told = |what| with_those_cut_off(what, [1, 2, 10].into_iter().map(NodeId));
-        assert_eq!(told("liveness phase: n1 n3 healed"), "liveness phase: n1 n3 healed, n2 n10 cut off");
-        for what in ["liveness phase: n2 healed too", "liveness phase: n1 n2 n10 healed", "cut n1 | n2"] {
-            assert_eq!(told(what), what);
+    fn running_nodes_are_reported_as_cut_off_also_beside_byzantine_ones() {
+        for byzantine_active in [false, true] {
+            let event =
+                |cut_off| FaultEvent::Phase(Phase::liveness(vec![NodeId(1)], cut_off, byzantine_active));
+            let reported = without_down_nodes(&event(vec![NodeId(2), NodeId(3)]), &|id| id != NodeId(3));
+            assert_eq!(reported, event(vec![NodeId(2)]));
         }
     }
 

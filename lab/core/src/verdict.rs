@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use synod_film::text::truncated;
 use synod_protocol::{
-    ConfigOf, Node, NodeId, Nodes, Time, Violation, liars::Liars, majority, verdicts::Verdicts,
+    ConfigOf, Node, NodeId, Nodes, Time, Violation, compat, liars::Liars, majority, verdicts::Verdicts,
 };
 use synod_simulator::{
     CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Liveness, Outcome, Repeat, STANDSTILL,
@@ -25,10 +25,10 @@ pub use properties::Exemption;
 pub(crate) use properties::{Ask, End, Properties};
 
 /// The property that a cluster violates if it does not complete requests after the faults end.
-pub const LIVENESS: &str = "Liveness";
+pub const LIVENESS: &str = Violation::LIVENESS;
 
 /// The property that a cluster violates if it completes new requests after the faults end, but never finishes earlier work.
-pub const TERMINATION: &str = "Termination";
+pub const TERMINATION: &str = Violation::TERMINATION;
 
 /// The property that an algorithm violates if one seed makes different runs.
 pub const DETERMINISM: &str = "Determinism";
@@ -167,59 +167,39 @@ fn counting<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut Anomali
         Ok(Judged::Broken(story)) => {
             // The first line of the message says what is wrong. The others illustrate it.
             let first = story.lines().next().unwrap_or_default();
-            Clients::Unexplained(Violation::new(promise.property(), without_places(first)))
+            Clients::Unexplained(Violation::new(promise.property(), compat::without_line_and_times(first)))
         }
         Ok(Judged::Kept(_)) => Clients::Explained,
         Ok(Judged::Undecided(_)) => Clients::Undecided,
     }
 }
 
-/// Removes the line number and the times of the operation, which belong to a history in a file and mean nothing beside a diagram.
-fn without_places(story: &str) -> String {
-    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let rest = match story.strip_prefix("line ").and_then(|rest| rest.split_once(": ")) {
-        Some((line, rest)) if is_number(line) => rest,
-        _ => story,
-    };
-    let Some((before, after)) = rest.split_once(" [") else { return rest.to_owned() };
-    match after.split_once(']') {
-        Some((times, after)) if times.split(", ").all(is_number) => format!("{before}{after}"),
-        _ => rest.to_owned(),
-    }
-}
-
 /// Describes the result of the liveness phase in one sentence.
 pub fn after_the_heal(liveness: &Liveness) -> String {
-    let names = |core: &[NodeId]| core.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
     match liveness {
         Liveness::NotJudged => "not checked: the run ended before the liveness phase".to_owned(),
-        Liveness::TooFewLeft { ended } => {
-            format!("not checked: {ended} nodes failed permanently, which is more than the cluster tolerates")
-        }
+        Liveness::TooFewLeft { ended } => format!("not checked: {}", too_few_left(*ended)),
         Liveness::Live { first_commit_after, all_after, .. } => format!(
             "the first new operation took effect {:.3} s after the heal, all after {:.3} s",
             first_commit_after.as_secs_f64(),
             all_after.as_secs_f64()
         ),
-        Liveness::Stuck { core, succeeded, wanted, within } => {
-            let core = names(core);
-            format!(
-                "{core} were up and connected, but only {succeeded} of {wanted} operations succeeded in {within:?}"
-            )
+        Liveness::Stuck { core: healed, succeeded, wanted, within } => {
+            let explanation = format!(
+                "up and connected, but only {succeeded} of {wanted} operations succeeded in {within:?}"
+            );
+            compat::stalled_text(healed, &explanation)
         }
-        Liveness::Unsettled { core, who, owes, within } => {
-            let core = names(core);
-            format!("{core} were up and serving requests, but {within:?} later {who} {owes}")
-        }
+        Liveness::Unsettled { core: healed, who, owes, within } => compat::stalled_text(
+            healed,
+            &format!("up and serving requests, but {within:?} later {who} {owes}"),
+        ),
     }
 }
 
-/// Returns the healed nodes that [`after_the_heal`] named in a violation of liveness or termination. A replay file has only that text.
-pub(crate) fn healed_in(violation: &Violation) -> Option<Vec<&str>> {
-    let (healed, _) = violation.story.split_once(" were ")?;
-    let is_node = |name: &str| name.strip_prefix('n').is_some_and(|id| id.parse::<u32>().is_ok());
-    let is_about_progress = [LIVENESS, TERMINATION].contains(&&*violation.property);
-    (is_about_progress && healed.split(' ').all(is_node)).then(|| healed.split(' ').collect())
+/// Explains why liveness is not checked after this many permanent failures.
+fn too_few_left(failed: u32) -> String {
+    format!("{failed} nodes failed permanently, which is more than the cluster tolerates")
 }
 
 /// Returns the settings for a cluster of another size, or the defaults if the algorithm cannot adapt them. Settings that tolerate lost

@@ -3,7 +3,10 @@ use std::{collections::BTreeMap, sync::atomic::Ordering::Relaxed, time::Duration
 
 use synod_lab_core::{
     differing,
-    protocol::{Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKind, Violation},
+    protocol::{
+        Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKind, Violation,
+        fault::{FaultEvent, Phase},
+    },
 };
 
 use crate::{
@@ -135,14 +138,13 @@ impl LiveMembers {
 impl Observer<Hosted> for LiveMembers {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), Violation> {
         match (&step.what, step.place) {
-            (StepKind::Fault { what }, _) => {
-                if let Some(rest) = what.strip_prefix("liveness phase: ") {
-                    // The second announcement ends in "healed too", and convergence is checked from then on.
-                    let ids = rest.split(' ').filter(|_| !rest.ends_with(" healed too"));
-                    let ids = ids.filter_map(|name| name.strip_prefix('n')?.parse().ok());
-                    self.healed = ids.map(|id| (NodeId(id), Duration::ZERO)).collect();
-                    self.mark_healed(nodes);
-                }
+            _ if let Some(FaultEvent::Phase(phase)) = step.fault_event(nodes).as_deref() => {
+                self.healed = match phase {
+                    Phase::Liveness { healed, .. } => healed.iter().map(|id| (*id, Duration::ZERO)).collect(),
+                    // Once the other nodes are back, the convergence check takes over.
+                    _ => BTreeMap::new(),
+                };
+                self.mark_healed(nodes);
             }
             (StepKind::Handled { input, .. }, Place::Node(id)) if **input == Input::Timer(Timer::Tick) => {
                 let Some(since) = self.healed.get_mut(&id) else { return Ok(()) };

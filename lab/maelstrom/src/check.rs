@@ -55,9 +55,31 @@ impl Checked {
     }
 }
 
+/// The result of a model check, with the facts that [`Checked`] has no field for.
+pub(crate) struct CheckReport {
+    pub(crate) checked: Checked,
+    /// The property that the clients' history violates.
+    pub(crate) violated: Option<String>,
+}
+
+impl CheckReport {
+    fn not_run(problem: (Verdict, String)) -> CheckReport {
+        CheckReport { checked: Checked { problem: Some(problem), ..Checked::default() }, violated: None }
+    }
+}
+
 impl Test {
     /// Model-checks the test's program. Its stderr is appended to `log`. `progress` gets the counts now and then.
     pub fn check(&self, bounds: Bounds, log: Option<&Path>, progress: &(dyn Fn(Counts) + Sync)) -> Checked {
+        self.check_report(bounds, log, progress).checked
+    }
+
+    pub(crate) fn check_report(
+        &self,
+        bounds: Bounds,
+        log: Option<&Path>,
+        progress: &(dyn Fn(Counts) + Sync),
+    ) -> CheckReport {
         let launch = Launch {
             command: self.command.clone(),
             environment: Vec::new(),
@@ -71,7 +93,7 @@ impl Test {
             let mut session = Session::start(&Launch { stderr, ..launch.clone() })?;
             Ok(Box::new(move |message: &str, extra: &str| session.exchange(message, extra)) as Exchange)
         };
-        self.check_with(bounds, &start, progress)
+        self.search(bounds, &start, progress).unwrap_or_else(CheckReport::not_run)
     }
 
     /// Model-checks the program that `start` starts. The argument is false for the second process, which only repeats steps.
@@ -81,8 +103,7 @@ impl Test {
         start: &dyn Fn(bool) -> Result<Exchange, Stopped>,
         progress: &(dyn Fn(Counts) + Sync),
     ) -> Checked {
-        self.search(bounds, start, progress)
-            .unwrap_or_else(|problem| Checked { problem: Some(problem), ..Checked::default() })
+        self.search(bounds, start, progress).unwrap_or_else(CheckReport::not_run).checked
     }
 
     fn search(
@@ -90,7 +111,7 @@ impl Test {
         Bounds { budget, most_states }: Bounds,
         start: &dyn Fn(bool) -> Result<Exchange, Stopped>,
         progress: &(dyn Fn(Counts) + Sync),
-    ) -> Result<Checked, (Verdict, String)> {
+    ) -> Result<CheckReport, (Verdict, String)> {
         let start = |is_first| {
             start(is_first).map_err(|why| (Verdict::Broken, format!("{} {why}", self.command[0].display())))
         };
@@ -124,7 +145,7 @@ impl Test {
                           what comes out of a hash table";
             checked.problem =
                 Some((Verdict::Unknown, format!("the program is not deterministic: {difference}. {remedy}")));
-            return Ok(checked);
+            return Ok(CheckReport { checked, violated: None });
         }
         checked.warnings = clients.doubts.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
         if let Some(counterexample) = &found.counterexample {
@@ -150,6 +171,8 @@ impl Test {
                 .unknown()
                 .map(|why| (Verdict::Unknown, format!("{why}; raise --timers or --requests"))),
         };
-        Ok(checked)
+        let violation =
+            clients.violations.into_iter().find(|(message, _)| Some(message.as_str()) == property);
+        Ok(CheckReport { checked, violated: violation.map(|(_, property)| property) })
     }
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use synod_film::Film;
 use synod_protocol::{StepKind, Violation};
 use synod_telemetry::{
-    jaeger_json, otlp_json, tell,
+    Teller, jaeger_json, otlp_json,
     trace_file::{Header, TraceFileError, Writer},
 };
 
@@ -143,8 +143,11 @@ pub(crate) fn write(
     }
     let film = film.with_chart(String::from_utf8_lossy(&svg).into(), false);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
-    let spans = tell(&header, trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)].iter(), Names(&trace.names))
-        .map_err(io::Error::other)?;
+    let mut builder = Teller::new(&header, Names(&trace.names));
+    for step in &trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)] {
+        builder.step_with_fault(step, trace.fault_events.get(&step.number)).map_err(io::Error::other)?;
+    }
+    let spans = builder.finish();
     create(folder, otlp, &|out| otlp_json::write(out, &spans))?;
     create(folder, jaeger, &|out| jaeger_json::write(out, &spans))
 }
@@ -165,7 +168,7 @@ fn lines(
             if step.number > next {
                 writer.leave_out(step.number - next)?;
             }
-            writer.step(step)?;
+            writer.step_with_fault(step, trace.fault_events.get(&step.number))?;
             next = step.number + 1;
         }
     }

@@ -1,6 +1,10 @@
 //! Fault injection: the classes of faults, and single faults. Nodes are named by their index, from 0.
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
+use synod_protocol::{
+    NodeId,
+    fault::{FaultKind, InjectedFault, Partition},
+};
 
 use crate::Random;
 
@@ -101,7 +105,25 @@ impl Fault {
         }
     }
 
-    /// Describes the fault in the format that the timeline parses.
+    /// Returns the fault as traces store it, for a cluster of this size. There, node ids count from 1.
+    pub(crate) fn injected(&self, size: usize) -> InjectedFault {
+        let victims: Vec<NodeId> = self.nodes().iter().map(|index| NodeId(*index as u32 + 1)).collect();
+        let others = (1..=size as u32).map(NodeId).filter(|id| !victims.contains(id)).collect();
+        let of_kind = |kind| InjectedFault::new(kind, &victims);
+        match self {
+            Fault::Cut(_) => Partition::TwoWay { sides: [victims, others], bridge: None }.into(),
+            Fault::OneWay(_) => Partition::OneWay { from: victims, to: others }.into(),
+            Fault::Ring(_) => Partition::Ring(victims).into(),
+            Fault::Kill(_) => of_kind(FaultKind::Crash),
+            Fault::Pause(_) => of_kind(FaultKind::Pause),
+            Fault::Loss(_) => of_kind(FaultKind::Loss),
+            Fault::Duplicate(_) => of_kind(FaultKind::Duplication),
+            Fault::Delay(max) => of_kind(FaultKind::Delay).with_amount_ms(*max as u64),
+            Fault::Clock(_, jump) => of_kind(FaultKind::ClockJump).with_amount_ms(*jump as u64),
+        }
+    }
+
+    /// Describes the fault, with Maelstrom's names for the nodes.
     pub(crate) fn describe(&self, names: &[String]) -> String {
         let named: Vec<&str> = self.nodes().iter().map(|node| &*names[*node]).collect();
         let others: Vec<&str> = names.iter().map(String::as_str).filter(|it| !named.contains(it)).collect();

@@ -8,7 +8,15 @@ const EVERY_REPLY: &str = "Every Request Is Answered";
 const AVAILABILITY: &str = "Availability";
 
 /// Only a strict test calls these findings violations, and they violate more than the workload's property says.
-const STRICT: &str = "invented value, duplicate value, refused value, divergence, offset never committed, lost commit, impossible read";
+const STRICT: [&str; 7] = [
+    "invented value",
+    "duplicate value",
+    "refused value",
+    "divergence",
+    "offset never committed",
+    "lost commit",
+    "impossible read",
+];
 
 impl Test {
     /// Returns the same verdict on the form of the replies and on each property of the workload.
@@ -28,7 +36,7 @@ impl Test {
             ("no reply", ..) => EVERY_REPLY,
             ("unavailable", ..) => AVAILABILITY,
             (_, Some(property), _) => property,
-            _ if STRICT.split(", ").any(|it| it == kind) => kind,
+            _ if STRICT.contains(&kind) => kind,
             // The models of transactions are named by their findings, and other findings say nothing about them.
             (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,
             _ => kind,

@@ -3,6 +3,7 @@ use std::{fmt::Write, io::ErrorKind, path::Path, time::Duration};
 
 use serde_json::{Map, Value, json};
 use synod_lab_programs::Stopped;
+use synod_protocol::fault::FaultEvent;
 
 use crate::{
     Broken, Finding, Judged, Mode, Repeated, Report, Test, Verdict, files,
@@ -179,7 +180,8 @@ impl Report {
                     &format!("{kind}: {ok} ok, {failed} failed, {unknown} unknown"),
                 );
             }
-            let faults = first.run.faults.iter().filter(|(_, what)| !what.starts_with("healed")).count();
+            let events = first.run.trace.fault_events.values();
+            let faults = events.filter(|event| matches!(event, FaultEvent::Began(_))).count();
             if faults > 0 {
                 line("faults", &faults.to_string());
             }

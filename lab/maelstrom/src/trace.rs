@@ -1,6 +1,7 @@
 //! Records a run as the steps that timelines and spans are made from.
 use std::{
     borrow::Cow,
+    collections::BTreeMap,
     ops::Range,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
@@ -11,6 +12,7 @@ use serde_json::{Value, json, value::RawValue};
 use synod_film::{Interpretation, Interpreter};
 use synod_protocol::{
     Answer, Caller, Effect, Effects, Input, Never, Node, NodeId, PacketId, Place, Step, StepKind, Time,
+    fault::FaultEvent,
 };
 use synod_telemetry::Narrator;
 
@@ -101,6 +103,8 @@ impl synod_protocol::Message for Body {
 #[derive(Debug, Default)]
 pub(crate) struct Trace {
     pub(crate) steps: Vec<Step<'static, Foreign>>,
+    /// The fault events of the whole run, by the numbers of their steps.
+    pub(crate) fault_events: BTreeMap<u64, FaultEvent>,
     /// The number of steps of the whole run.
     pub(crate) length: u64,
     /// The nodes, and then the services in the order of their first use.

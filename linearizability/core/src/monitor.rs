@@ -78,18 +78,22 @@ pub struct Alarm {
     pub states: Vec<String>,
 }
 
+impl Alarm {
+    /// Explains what is wrong with the response. `Display` puts the number of the event before this.
+    pub fn explanation(&self) -> String {
+        let Alarm { client, key, op, output, states, .. } = self;
+        let key = key.as_ref().map(|key| format!(" of {key}")).unwrap_or_default();
+        let expected = match &states[..] {
+            [] => "no valid order gives that result".to_owned(),
+            states => format!("every valid order gives {}{}", states.join(" or "), before_it(op)),
+        };
+        format!("client {client}: {op}{key} returned {output}, but {expected}")
+    }
+}
+
 impl fmt::Display for Alarm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Alarm { event, client, key, op, output, states } = self;
-        write!(f, "event {event}: client {client}: {op}")?;
-        if let Some(key) = key {
-            write!(f, " of {key}")?;
-        }
-        write!(f, " returned {output}, but ")?;
-        match &states[..] {
-            [] => f.write_str("no valid order gives that result"),
-            states => write!(f, "every valid order gives {}{}", states.join(" or "), before_it(op)),
-        }
+        write!(f, "event {}: {}", self.event, self.explanation())
     }
 }
 

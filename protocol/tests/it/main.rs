@@ -14,4 +14,5 @@ mod liars;
 mod link;
 mod quorum;
 mod step;
+mod compat;
 mod time;

@@ -20,6 +20,6 @@ mod salvage;
 pub use salvage::{FirstRecords, Salvage, Salvaged, Seed, salvage};
 
 mod recorder;
-pub use recorder::{Life, Recorder, record_fault};
+pub use recorder::{Life, Recorder, record_fault, record_fault_event};
 mod merge;
 pub use merge::{MergeError, Merged, merge};

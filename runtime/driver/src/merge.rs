@@ -283,7 +283,10 @@ fn faults(path: &Path) -> Result<Lane, MergeError> {
     if path.exists() {
         let mut lines = Lines::open(path)?;
         while let Some(fault) = lines.next()? {
-            let step = json!({ "place": "network", "what": { "fault": { "what": fault["what"] } } });
+            let mut step = json!({ "place": "network", "what": { "fault": { "what": fault["what"] } } });
+            if let Some(event) = fault.get("fault_event") {
+                step["fault_event"] = event.clone();
+            }
             lane.ready.push_back((fault["at"].as_u64().unwrap_or(0), step));
         }
     }

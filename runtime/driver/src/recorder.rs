@@ -9,7 +9,7 @@ use std::{
 };
 
 use serde_json::{Value as Json, json};
-use synod_protocol::{Node, NodeId, Step};
+use synod_protocol::{Node, NodeId, Step, fault::FaultEvent};
 
 pub(crate) const SCHEMA: &str = "synod.life/1";
 pub(crate) const ENDING: &str = ".steps.jsonl";
@@ -71,8 +71,21 @@ impl Recorder {
 /// # Errors
 /// The folder cannot be written.
 pub fn record_fault(folder: &Path, what: &str) -> io::Result<()> {
+    append_fault(folder, json!({ "what": what }))
+}
+
+/// Does the same as [`record_fault`], and stores the event beside its text.
+///
+/// # Errors
+/// Fails if the folder cannot be written to.
+pub fn record_fault_event(folder: &Path, what: &str, event: &FaultEvent) -> io::Result<()> {
+    append_fault(folder, json!({ "what": what, "fault_event": event }))
+}
+
+fn append_fault(folder: &Path, mut line: serde_json::Value) -> io::Result<()> {
+    line["at"] = nanos(SystemTime::now()).into();
     let mut file = OpenOptions::new().create(true).append(true).open(folder.join(FAULTS))?;
-    writeln!(file, "{}", json!({ "at": nanos(SystemTime::now()), "what": what }))
+    writeln!(file, "{line}")
 }
 
 fn nanos(moment: SystemTime) -> u64 {

@@ -362,7 +362,7 @@ impl EventLoop {
         self.machine.set_method(method);
         if let Err(why) = self.machine.request(self.now(), caller, &request, parent, &mut self.outputs) {
             let why = format!("this is not a request of {}: {}", self.facts.algorithm, printable(&why));
-            self.outputs.calls.fail(caller, Status::invalid_argument(why), Instant::now());
+            self.outputs.calls.fail(caller, Reason::UnknownRequest.status(why, []), Instant::now());
         }
     }
 }

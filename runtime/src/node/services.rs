@@ -61,6 +61,12 @@ enum Unanswered {
     Failed(Status),
 }
 
+impl Unanswered {
+    fn is_unknown_request(&self) -> bool {
+        matches!(self, Unanswered::Failed(status) if Reason::of(status) == Some(Reason::UnknownRequest))
+    }
+}
+
 impl From<Status> for Unanswered {
     fn from(status: Status) -> Unanswered {
         Unanswered::Failed(status)
@@ -156,8 +162,7 @@ impl Services {
         while let Some(request) = next {
             for is_wrapped in [wraps, !wraps] {
                 match self.json(method, of, request.to_json(is_wrapped)).await {
-                    Err(Unanswered::Failed(status))
-                        if status.message().starts_with("this is not a request") => {}
+                    Err(unanswered) if unanswered.is_unknown_request() => {}
                     answer => {
                         self.shared.wraps.store(is_wrapped, Relaxed);
                         return answer;
@@ -357,9 +362,7 @@ impl Calls for Services {
         let method: Method = ("synod.v1.Calls/Call", |_| "OK");
         let is_rewritten = limited.is_some();
         let mut answer = self.json(method, &request, limited.unwrap_or_else(|| json.clone())).await;
-        if is_rewritten
-            && matches!(&answer, Err(Unanswered::Failed(it)) if it.message().starts_with("this is not a request"))
-        {
+        if is_rewritten && answer.as_ref().is_err_and(Unanswered::is_unknown_request) {
             answer = self.json(method, &request, json.clone()).await;
         }
         self.or_forward(answer.map(|json| proto::CallResponse { json }), "/synod.v1.Calls/Call", request)

@@ -25,9 +25,11 @@ pub(crate) enum Reason {
     NoLiveMajority,
     /// The node has refused this try for `store_limit`. Unlike `StoreFull`, that says nothing about earlier tries.
     StoreLimit,
+    /// The algorithm cannot parse the request.
+    UnknownRequest,
 }
 
-const ALL: [(Reason, &str, Code); 14] = [
+const ALL: [(Reason, &str, Code); 15] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -42,6 +44,7 @@ const ALL: [(Reason, &str, Code); 14] = [
     (Reason::LeaderOverloaded, "LEADER_OVERLOADED", Code::ResourceExhausted),
     (Reason::NoLiveMajority, "NO_LIVE_MAJORITY", Code::FailedPrecondition),
     (Reason::StoreLimit, "STORE_LIMIT", Code::ResourceExhausted),
+    (Reason::UnknownRequest, "UNKNOWN_REQUEST", Code::InvalidArgument),
 ];
 
 impl Reason {

@@ -7,8 +7,11 @@ use std::{
 };
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus, seq::SliceRandom};
-use synod_protocol::NodeId;
-use synod_runtime_driver::record_fault;
+use synod_protocol::{
+    NodeId,
+    fault::{FaultEvent, FaultKind, InjectedFault, Partition},
+};
+use synod_runtime_driver::record_fault_event;
 use tokio::{sync::watch, time::Instant};
 
 use super::{Plan, Report, mistakes::Operator, proxy::State, wait_until};
@@ -167,8 +170,8 @@ impl<'a> Nemesis<'a> {
                 }
                 let victims = self.victims(fault, leader);
                 *report.faults.entry(fault).or_default() += 1;
-                let what = self.strike(fault, &victims, report);
-                self.announce(&what, fault != Fault::Crash, tell);
+                let (injected, text) = self.inject(fault, &victims, report);
+                self.announce(&FaultEvent::Began(injected), &text, tell);
                 resets.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
                 has_struck = true;
             }
@@ -181,12 +184,12 @@ impl<'a> Nemesis<'a> {
             }
             if has_struck {
                 self.repair(report)?;
-                self.announce("healed", true, tell);
+                self.announce(&FaultEvent::AllEnded, "healed", tell);
             }
         }
         if plan.faults.contains(&Fault::Crash) {
-            let what = self.strike(Fault::Crash, &self.all(), report);
-            tell(&what);
+            let (_, text) = self.inject(Fault::Crash, &self.all(), report);
+            tell(&text);
         }
         self.repair(report)
     }
@@ -265,7 +268,8 @@ impl<'a> Nemesis<'a> {
         nodes
     }
 
-    fn strike(&mut self, fault: Fault, victims: &[NodeId], report: &mut Report) -> String {
+    /// Injects a fault, and returns it with its line for the progress output.
+    fn inject(&mut self, fault: Fault, victims: &[NodeId], report: &mut Report) -> (InjectedFault, String) {
         let others: Vec<_> = self.all().into_iter().filter(|node| !victims.contains(node)).collect();
         let crosses = |from, to| victims.contains(&from) != victims.contains(&to);
         let (hit, rest) = (names(victims), names(&others));
@@ -274,15 +278,18 @@ impl<'a> Nemesis<'a> {
                 self.note_ended(report);
                 report.kills += victims.iter().filter_map(|id| self.local.pid(*id)).count() as u64;
                 self.local.kill(victims);
-                format!("{hit} killed")
+                (InjectedFault::new(FaultKind::Crash, victims), format!("{hit} killed"))
             }
             Fault::Pause => {
                 victims.iter().for_each(|id| self.local.pause(*id));
-                format!("{hit} paused")
+                (InjectedFault::new(FaultKind::Pause, victims), format!("{hit} paused"))
             }
             Fault::Partition => {
                 self.switch(crosses, |state| state.is_cut = true);
-                format!("cut {hit} | {rest}")
+                (
+                    Partition::TwoWay { sides: [victims.to_vec(), others], bridge: None }.into(),
+                    format!("cut {hit} | {rest}"),
+                )
             }
             Fault::OneWay => {
                 let is_deaf = self.rng.random_ratio(1, 2);
@@ -290,18 +297,23 @@ impl<'a> Nemesis<'a> {
                     |from, to| crosses(from, to) && victims.contains(&to) == is_deaf,
                     |state| state.is_cut = true,
                 );
-                if is_deaf {
-                    format!("nothing from {rest} reaches {hit}")
-                } else {
-                    format!("nothing from {hit} reaches {rest}")
-                }
+                let (from, to) =
+                    if is_deaf { (others, victims.to_vec()) } else { (victims.to_vec(), others) };
+                let text = format!("nothing from {} reaches {}", names(&from), names(&to));
+                (Partition::OneWay { from, to }.into(), text)
             }
             Fault::Delay => {
                 let delay = Duration::from_millis(self.rng.random_range(20..400));
                 self.switch(crosses, |state| state.delay = delay);
-                format!("messages to and from {hit} are {} ms late", delay.as_millis())
+                (
+                    InjectedFault::new(FaultKind::Delay, victims).with_amount_ms(delay.as_millis() as u64),
+                    format!("messages to and from {hit} are {} ms late", delay.as_millis()),
+                )
             }
-            Fault::Loss => format!("the connections of {hit} break again and again"),
+            Fault::Loss => (
+                InjectedFault::new(FaultKind::Disconnect, victims),
+                format!("the connections of {hit} break again and again"),
+            ),
             _ => unreachable!("mistakes are injected alone"),
         }
     }
@@ -323,10 +335,10 @@ impl<'a> Nemesis<'a> {
     }
 
     /// Reports a fault. A recording shows crashes by itself, but other faults must be added to it.
-    fn announce(&self, what: &str, is_recorded: bool, tell: &mut dyn FnMut(&str)) {
-        tell(what);
-        if let Some(folder) = self.plan.record.as_ref().filter(|_| is_recorded) {
-            let _ = record_fault(folder, what);
+    fn announce(&self, event: &FaultEvent, text: &str, tell: &mut dyn FnMut(&str)) {
+        tell(text);
+        if let Some(folder) = self.plan.record.as_ref().filter(|_| !event.is_crash()) {
+            let _ = record_fault_event(folder, text, event);
         }
     }
 }

@@ -82,15 +82,22 @@ impl Config {
         if self.uses_fault(Fault::Wipe) && !self.process.may_wipe {
             return Err(ConfigError::NobodyJoins);
         }
-        for (&fault, Strikes { pause, lasts }) in &self.nemesis.strikes {
+        for &fault in self.nemesis.strikes.keys() {
             if !Fault::striking().any(|striking| striking == fault) {
                 return Err(ConfigError::NoStrike { fault });
             }
+        }
+        for Strikes { pause, lasts } in self.schedules() {
             if pause.start + lasts.start < Duration::from_micros(1) {
                 return Err(ConfigError::TooShort { knob: "nemesis.strikes" });
             }
         }
         Ok(())
+    }
+
+    fn schedules(&self) -> impl Iterator<Item = Strikes> {
+        let newer = crate::fault::newer_kinds().filter_map(|kind| self.schedule(kind));
+        self.nemesis.strikes.values().cloned().chain(newer)
     }
 
     /// Returns the longest value of each setting that is a time.
@@ -117,8 +124,8 @@ impl Config {
             ("process.loop_down", of(&process.loop_down)),
         ];
         longest.extend(network.priorities.iter().map(|found| ("network.priorities", of(&found.slot))));
-        let strikes = self.nemesis.strikes.values().flat_map(|strikes| [&strikes.pause, &strikes.lasts]);
-        longest.extend(strikes.map(|range| ("nemesis.strikes", of(range))));
+        let strikes = self.schedules().flat_map(|strikes| [strikes.pause, strikes.lasts]);
+        longest.extend(strikes.map(|range| ("nemesis.strikes", of(&range))));
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
             longest
                 .extend(rule.pick.iter().map(|action| ("the length of a rule's fault", of(&action.lasts))));

@@ -3,9 +3,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
+use synod_protocol::fault::FaultKind;
+
 use super::stored::{self, KEEPS_ID, Stored};
 use super::{Config, Delay, Priorities, Strikes};
-use crate::Fault;
+use crate::fault::{Fault, setting_name};
 use crate::rate::RATE;
 use crate::step_limit::MAX_STEPS;
 use crate::suggestion::suggestion;
@@ -86,7 +88,7 @@ const KNOBS: [(&str, Field); 33] = [
 impl Config {
     /// Returns the names of all settings that can be set one by one. A configuration prints with the same names.
     pub fn knobs() -> Vec<String> {
-        let strikes = Fault::striking().map(|fault| format!("nemesis.{fault}"));
+        let strikes = FaultKind::scheduled().map(setting_name);
         KNOBS.iter().map(|(name, _)| (*name).to_owned()).chain(strikes).collect()
     }
 
@@ -126,7 +128,8 @@ impl Config {
             "liars.side" => Slot::Names(&mut self.liars.side),
             other => {
                 let Some(class) = other.strip_prefix("nemesis.") else { return self.stored_slot(other) };
-                let fault = Fault::striking().find(|fault| fault.name() == class)?;
+                let kind = FaultKind::scheduled().find(|kind| kind.name() == class)?;
+                let Some(fault) = Fault::of_kind(kind) else { return self.stored_slot(other) };
                 Slot::Strikes(fault, &mut self.nemesis.strikes)
             }
         })
@@ -134,6 +137,15 @@ impl Config {
 
     fn stored_slot(&mut self, name: &str) -> Option<Slot<'_>> {
         Some(Slot::Stored(stored::find(name)?, name.to_owned(), &mut self.load))
+    }
+}
+
+impl Strikes {
+    pub(super) const SYNTAX: &str = "none, or \"every 2s..10s for 500ms..3s\"";
+
+    pub(crate) fn parse(text: &str) -> Option<Strikes> {
+        let (pause, lasts) = text.strip_prefix("every ")?.split_once(" for ")?;
+        Some(Strikes { pause: span(pause)?, lasts: span(lasts)? })
     }
 }
 
@@ -155,7 +167,7 @@ impl Slot<'_> {
             Slot::Names(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
             Slot::Stored(stored, ..) => stored.due,
-            Slot::Strikes(..) => "none, or \"every 2s..10s for 500ms..3s\"",
+            Slot::Strikes(..) => Strikes::SYNTAX,
         }
     }
 
@@ -183,8 +195,7 @@ impl Slot<'_> {
                 if text == "none" {
                     strikes.remove(&fault);
                 } else {
-                    let (pause, lasts) = text.strip_prefix("every ")?.split_once(" for ")?;
-                    strikes.insert(fault, Strikes { pause: span(pause)?, lasts: span(lasts)? });
+                    strikes.insert(fault, Strikes::parse(text)?);
                 }
             }
         }

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Time};
 
-use super::{Config, ConfigError, KnobError};
+use super::{Config, ConfigError, KnobError, Strikes};
 use crate::rate::{self, RATE, Rate};
 use crate::scenario::Moment;
 use crate::step_limit::MAX_STEPS;
@@ -22,7 +22,13 @@ pub(super) struct Stored {
     pub(super) read: fn(&str) -> Option<String>,
 }
 
-const STORED: [Stored; 5] = [
+const STORED: [Stored; 6] = [
+    Stored {
+        name: "nemesis.",
+        unset: "none",
+        due: Strikes::SYNTAX,
+        read: |it| Strikes::parse(it).map(|_| it.to_owned()),
+    },
     Stored { name: RATE, unset: "none", due: rate::DUE, read: |it| Rate::parse(it).map(|_| it.to_owned()) },
     Stored { name: MAX_STEPS, unset: "default", due: "a whole number", read: number },
     Stored {

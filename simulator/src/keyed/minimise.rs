@@ -278,9 +278,7 @@ fn group(deviation: &Deviation) -> u64 {
             _ => 8,
         },
         Deviation::Strike(Strike { kind: StrikeKind::Crash { .. } | StrikeKind::Wipe, .. }) => 9,
-        Deviation::Strike(Strike { kind: StrikeKind::Fault { action, .. }, .. }) => {
-            10 + action.class() as u64
-        }
+        Deviation::Strike(Strike { kind: StrikeKind::Fault { action, .. }, .. }) => 10 + action.kind() as u64,
     }
 }
 

@@ -1,10 +1,10 @@
 //! Checks lists of actions, and compares violations.
 use std::cell::RefCell;
 
-use synod_protocol::{ClientCall, Node, NodeId, Nodes, Observer, Violation};
+use synod_protocol::{ClientCall, Node, NodeId, NodePanic, Nodes, Observer, Violation, ViolationKind};
 
 use super::{Action, Chance, World};
-use crate::{DynObserver, Repeat, panic_place, panic_step};
+use crate::{DynObserver, Repeat, panic_place};
 
 /// An algorithm with its properties, as the shrinker needs it.
 pub trait Judge<N: Node> {
@@ -104,7 +104,10 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     judge: &J,
     failing: &Counterexample<N>,
 ) -> Option<Vec<Action<N>>> {
-    let (node, doing) = panic_step(&failing.violation.story)?;
+    let ViolationKind::Panic(NodePanic { node, activity: Some(activity), .. }) = failing.violation.kind()
+    else {
+        return None;
+    };
     let watch = RefCell::new(judge.watch());
     let mut world = judge.world(failing.nodes, &watch, Chance::of(&failing.actions));
     failing.actions.iter().for_each(|action| {
@@ -112,7 +115,7 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     });
     // Try requests last: their text names clients, whose ids differ here.
     let (likely, others): (Vec<_>, Vec<_>) =
-        world.possible_at(node).into_iter().partition(|(_, words)| doing.contains(words));
+        world.possible_at(node).into_iter().partition(|(_, input)| activity.contains(input));
     likely.into_iter().chain(others).take(MAX_LAST_ACTIONS).find_map(|(action, _)| {
         let actions: Vec<_> = failing.actions.iter().cloned().chain([action]).collect();
         let (violation, ()) = play(judge, failing.nodes, &actions, ());

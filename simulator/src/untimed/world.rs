@@ -3,7 +3,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use synod_protocol::{
     Answer, ClientCall, ClientId, Effects, Input, Node, NodeId, Nodes, Observer, PacketId, Place, Step,
-    StepKind, Time, Violation, liars::Liars,
+    StepKind, Time, Violation, compat, fault::FaultEvent, liars::Liars,
 };
 
 use super::flights::{Content, Flight, Flights, Link, List};
@@ -157,8 +157,9 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             follows_redirects: false,
         };
         world.effects.set_liars(liars);
-        for sentence in liars.sentences() {
-            world.emit(Place::Network, StepKind::Fault { what: sentence.into() });
+        for event in liars.faults().into_iter().map(FaultEvent::Byzantine) {
+            let what = StepKind::Fault { what: compat::fault_text(&event).into() };
+            world.emit_with(Place::Network, what, Some(&event));
         }
         for id in (1..=nodes).map(NodeId) {
             world.chance.before_first_boot(id);
@@ -380,12 +381,17 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     fn emit(&mut self, place: Place, what: StepKind<'_, N>) -> u64 {
+        self.emit_with(place, what, None)
+    }
+
+    /// Shows a step to the observer, and returns its number.
+    fn emit_with(&mut self, place: Place, what: StepKind<'_, N>, fault_event: Option<&FaultEvent>) -> u64 {
         let number = self.next_step;
         if self.violation.is_none() {
             self.next_step += 1;
             let step = Step { number, at: self.now, place, what };
-            self.violation =
-                self.observer.observe(&step, Nodes::new(&self.nodes).with_liars(self.liars)).err();
+            let nodes = Nodes::new(&self.nodes).with_liars(self.liars).with_fault_event(fault_event);
+            self.violation = self.observer.observe(&step, nodes).err();
         }
         number
     }

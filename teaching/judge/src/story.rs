@@ -28,14 +28,26 @@ pub const CLAIM: &str = "A claim";
 impl Story {
     /// Draws a run, with what the student's code prints in it.
     pub fn of(subject: &'static Subject, found: Counterexample) -> Story {
+        Story::drawn(subject, found, true)
+    }
+
+    /// Draws a run, with or without the line that gives its size and its classes of faults.
+    pub(crate) fn drawn(subject: &'static Subject, found: Counterexample, describes_run: bool) -> Story {
         let found = Counterexample { seed: None, ..found };
         let most = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
         let ((diagram, steps), printed) = recording(|| found.diagram(subject, most));
-        // The note at the end of a headline is for authors of invariants.
-        let headline = found.headline(None).into_iter().take_while(|line| !line.starts_with("  note:"));
-        let lines = [headline.collect(), vec![String::new()], diagram].concat();
+        // The notes of a headline are for authors of invariants, so students do not see them.
+        let headline = found.headline_parts(None);
+        let mut lines = vec![match &*found.violation.property {
+            _ if !found.is_violated() => headline.violation,
+            CLAIM => found.violation.message().to_owned(),
+            _ => found.violation.to_string(),
+        }];
+        lines.extend(describes_run.then_some(headline.run));
+        lines.extend(headline.causes);
+        lines.push(String::new());
+        lines.extend(diagram);
         let text = anstream::adapter::strip_str(&lines.join("\n")).to_string();
-        let text = text.trim_start_matches("✗ ").replacen(&format!("{CLAIM} violated: "), "", 1);
         let steps = if found.needs_timing() { steps.min(most) } else { steps };
         Story { text, steps, run: Some(Box::new((subject, found))) }.with_printed(&printed)
     }

@@ -277,12 +277,9 @@ pub fn timed<A: Simulated, O: Observer<A::Node>>(
         return Ok(());
     };
     let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
-    let story =
-        Story::of(subject::<A>(), Counterexample { seed: None, nodes, node: settings, violation, course });
-    // That line describes a drawn configuration, and would say "no faults" of a run that follows a scenario.
-    let lines: Vec<&str> =
-        story.text.lines().filter(|line| !line.starts_with("  fails in a timed run")).collect();
-    Err(Story { text: lines.join("\n"), ..story })
+    let found = Counterexample { seed: None, nodes, node: settings, violation, course };
+    // The description of the run would say "no faults" if a scenario injects them.
+    Err(Story::drawn(subject::<A>(), found, false))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::{path::PathBuf, time::Duration};
 use clap::{Args, ValueEnum};
 use synod_lab_core::{Entry, measure::Over, sweep::plan::Seeds};
 
-use super::{Faults, Knob, algorithm, faults, knob_of_a_run, seeds, span, whole};
+use super::{Faults, Knob, algorithm, knob_of_a_run, seeds, span, whole};
 use crate::exit;
 
 const MEASURE_EXAMPLES: &str = "\
@@ -43,7 +43,7 @@ pub(crate) struct MeasureArgs {
     pub clients: Option<u32>,
 
     /// Fault classes to inject, as in `synod run`, or `none` [default: all that the algorithm tolerates]
-    #[arg(long, value_name = "LIST", value_parser = faults)]
+    #[arg(long, value_name = "LIST", value_parser = Faults::parse)]
     pub faults: Option<Faults>,
 
     /// Script the fault injection of every run with a scenario file (docs/scenarios.md)

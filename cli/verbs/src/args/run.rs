@@ -4,9 +4,7 @@ use std::{path::PathBuf, time::Duration};
 use clap::Args;
 use synod_lab_core::Entry;
 
-use super::{
-    Faults, Files, Knob, LiarArgs, SpanDetail, algorithm, faults, files, knob_of_a_run, seed, span, whole,
-};
+use super::{Faults, Files, Knob, LiarArgs, SpanDetail, algorithm, files, knob_of_a_run, seed, span, whole};
 use crate::exit;
 
 const RUN_EXAMPLES: &str = "\
@@ -41,12 +39,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true)]
     pub seed: Option<u64>,
 
-    /// Fault classes to inject, separated by commas: loss, duplication, delay, partition, one-way, crash, disk,
-    /// clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node,
-    /// clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe (docs/scenarios.md explains each). Or `none`,
-    /// or `all`: every class but wipe, tolerated or not [default: all that the algorithm tolerates, which may include
-    /// wipe, or those of --scenario; some algorithms have a default scenario]
-    #[arg(long, value_name = "LIST", value_parser = faults)]
+    #[arg(long, value_name = "LIST", value_parser = Faults::parse, help = Faults::help(), long_help = Faults::long_help())]
     pub faults: Option<Faults>,
 
     /// Script the fault injection (a nemesis schedule): which faults, when, on which nodes (docs/scenarios.md)

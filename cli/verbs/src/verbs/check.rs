@@ -10,7 +10,7 @@ use anstream::{eprintln, print, println};
 use indicatif::ProgressBar;
 use synod_lab_core::{
     Check, Entry,
-    explore::{Exploration, Listed, Options},
+    explore::{CheckReport, Listed, Options},
     styles::count,
 };
 use synod_model_check::{Budget, Counts, Engine, Limits};
@@ -121,7 +121,7 @@ fn explore(entry: &Entry, check: &Check, options: &Options, out: &Path) -> Resul
         bar.set_message(format!("{} states, depth {}", grouped(counts.unique), counts.depth));
         !interrupted.load(Ordering::Relaxed)
     };
-    let exploration = (check.explore)(options, &goes_on);
+    let exploration = entry.model_check(options, &goes_on).expect("the entry has a `check`");
     bar.finish_and_clear();
     let exploration = exploration.map_err(Failure::usage)?;
     let files = write(entry, &exploration, folder).map_err(Failure::environment)?;
@@ -137,7 +137,7 @@ fn explore(entry: &Entry, check: &Check, options: &Options, out: &Path) -> Resul
     })
 }
 
-fn write(entry: &Entry, exploration: &Exploration, folder: Folder) -> anyhow::Result<Vec<PathBuf>> {
+fn write(entry: &Entry, exploration: &CheckReport, folder: Folder) -> anyhow::Result<Vec<PathBuf>> {
     let found = exploration.found.as_ref().map(|found| &found.counterexample);
     let found = found.map(|found| (&*found.violation.property, found));
     let shown = exploration.shown.as_ref().map(|shown| (&*shown.violation.story, shown));

@@ -162,7 +162,7 @@ fn varied(args: &MeasureArgs, value: &str) -> RunArgs {
         && run.faults.is_none()
         && run.scenario.is_none()
     {
-        run.faults = Some(Faults(args.algorithm.subject.faults.to_vec()));
+        run.faults = Some(Faults { classes: args.algorithm.subject.faults.to_vec(), ..Faults::default() });
     }
     run
 }

@@ -91,7 +91,11 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
         eprintln!("warning: the run was stopped at {end} of virtual time, after {steps} steps, {why}");
     }
     if run.violation.is_none() && !config.has_stopped(&run.counts, run.end) {
-        warn_of_absent_faults(args.faults.as_ref().map_or(&[], |faults| &faults.0), &config, &run.counts);
+        warn_of_absent_faults(
+            args.faults.as_ref().map_or(&[], |faults| &faults.classes),
+            &config,
+            &run.counts,
+        );
         for rule in &run.idle_rules {
             eprintln!(
                 "warning: rule {rule} of the scenario injected no fault: its trigger never occurred, or no node matched it"

@@ -55,15 +55,14 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
         None => None,
     };
     // Without a list of faults, only the scenario and the classes that it names inject faults.
-    let faults = match (args.faults, &scenario) {
-        (Some(faults), _) => faults.0,
+    let faults = match (&args.faults, &scenario) {
+        (Some(faults), _) => faults.classes.clone(),
         (None, Some(_)) => Vec::new(),
         (None, None) => entry.subject.faults.to_vec(),
     };
-    let set = node_knobs::named(
-        &entry.subject,
-        args.liars.knobs().chain(args.set.into_iter().map(|turned| turned.0)),
-    );
+    let fault_settings = args.faults.unwrap_or_default().settings;
+    let explicit = args.set.into_iter().map(|setting| setting.0);
+    let set = node_knobs::named(&entry.subject, args.liars.knobs().chain(fault_settings).chain(explicit));
     let options = Options {
         seeds: args.seeds,
         shard: args.shard,

@@ -18,8 +18,8 @@ pub(super) struct Detection {
     failed: Option<Duration>,
     /// The members that have removed the crashed one, and when the last of them did.
     removed: (BTreeSet<NodeId>, Duration),
-    /// The nodes that the announcement of a fault has named so far. All others are healthy.
-    struck: BTreeSet<NodeId>,
+    /// The nodes that a fault has affected so far. All others are healthy.
+    faulty: BTreeSet<NodeId>,
     /// The incarnations of healthy members that were declared failed.
     false_alarms: BTreeSet<(NodeId, u64)>,
 }
@@ -31,7 +31,7 @@ impl Detection {
 
     fn on_event(&mut self, id: NodeId, at: Time, event: &SwimEvent) {
         if let SwimEvent::Confirmed { member, incarnation } = *event
-            && !self.struck.contains(&member)
+            && !self.faulty.contains(&member)
         {
             self.false_alarms.insert((member, incarnation));
         }
@@ -57,14 +57,11 @@ impl Detection {
 }
 
 impl Observer<SwimNode> for Detection {
-    fn observe(&mut self, step: &Step<'_, SwimNode>, _: Nodes<'_, SwimNode>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, SwimNode>, nodes: Nodes<'_, SwimNode>) -> Result<(), Violation> {
         match (step.place, &step.what) {
-            (_, StepKind::Fault { what }) => {
-                let words = what.split(|letter: char| !letter.is_alphanumeric());
-                self.struck.extend(words.filter_map(|word| word.strip_prefix('n')?.parse().ok()).map(NodeId));
-            }
+            _ if let Some(event) = step.fault_event(nodes) => self.faulty.extend(event.nodes()),
             (Place::Node(id), StepKind::Crashed { .. }) => {
-                self.struck.insert(id);
+                self.faulty.insert(id);
                 self.crash.get_or_insert((id, step.at));
             }
             (Place::Node(id), what) => what.effects().iter().for_each(|effect| match effect {

@@ -11,6 +11,7 @@ use std::{
 use fnv::FnvHasher;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
+use synod_telemetry::trace_file::without_fault_event;
 
 use super::{Counterexample, Course};
 use crate::{data::GoOn, subject::Subject};
@@ -163,7 +164,7 @@ impl Write for Marks {
                 continue;
             }
             let mut hasher = FnvHasher::with_key(self.hash);
-            hasher.write(part);
+            hasher.write(without_fault_event(part).as_ref().map_or(part, String::as_bytes));
             self.hash = hasher.finish();
             if ends_line {
                 // The high bits of this hash depend on all bytes, and the low ones only on the low bits.

@@ -1,8 +1,9 @@
 //! Replays a counterexample, completely or up to a given step.
 use std::{cell::RefCell, io::BufRead, time::Duration};
 
-use synod_model_check::ASSERTION;
-use synod_protocol::{ClientCall, Input, Node, NodeId, Nodes, Observer, Place, Time, Violation};
+use synod_protocol::{
+    ClientCall, Input, Node, NodeId, Nodes, Observer, Place, Time, Violation, ViolationKind,
+};
 use synod_simulator::{
     CONVERGENCE, Config, ConfigError,
     untimed::{self, Action, Chance, World},
@@ -152,7 +153,7 @@ fn timed<A: Simulated>(
         rows.verdicts = verdicts;
         if rows.len() < most {
             match &violation {
-                Some(violation) if violation.property == ASSERTION => rows.assertion(&violation.story),
+                Some(violation) if let ViolationKind::Panic(panic) = violation.kind() => rows.panic(panic),
                 Some(violation) if is_of_service(violation) => {
                     let waiting = waiting::<A>(&outcome.calls, outcome.end, config.liveness.within);
                     unfinished.into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));

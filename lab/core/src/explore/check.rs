@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use synod_model_check::Counts;
 
-use super::{Exploration, Listed, OptionError, Options};
+use super::{CheckReport, Exploration, Listed, OptionError, Options};
 
 /// The functions that `synod check` calls for an algorithm.
 #[allow(
@@ -20,4 +20,14 @@ pub struct Check {
     /// Serves stateright's Explorer at the address. The callback receives a description of the scope.
     #[cfg(feature = "stateright")]
     pub serve: fn(&Options, SocketAddr, &dyn Fn(String)) -> Result<(), OptionError>,
+}
+
+/// Model-checks one scope, as [`model_check`](super::model_check) does.
+type Run = fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<CheckReport, OptionError>;
+
+/// The function that returns a whole [`CheckReport`], with the released functions that are derived from it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ModelChecker {
+    pub(crate) run: Run,
+    pub(crate) view: Check,
 }

@@ -5,14 +5,18 @@ use synod_model_check::{Budget, Counts, Scope};
 use synod_protocol::{ClientId, Node};
 use synod_simulator::{Draws, Site};
 
-use super::{Exploration, OptionError, Options, check::Check, explore_replaying, listed, scope};
+use super::{
+    CheckReport, Exploration, OptionError, Options,
+    check::{Check, ModelChecker},
+    explore_replaying, listed, scope,
+};
 use crate::simulated::Simulated;
 
 /// Returns the functions of `synod check` for an algorithm without scopes.
-pub(crate) const fn small<A: Simulated>() -> Check {
-    Check {
+pub(crate) const fn small<A: Simulated>() -> ModelChecker {
+    let view = Check {
         scopes: || listed(vec![small_scope::<A>()]),
-        explore: explore_small::<A>,
+        explore: |options, goes_on| check_small::<A>(options, goes_on).map(Exploration::from),
         #[cfg(feature = "stateright")]
         serve: |options, address, ready| {
             let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
@@ -20,13 +24,14 @@ pub(crate) const fn small<A: Simulated>() -> Check {
             super::cluster::<A, ()>(scope).explore(address);
             Ok(())
         },
-    }
+    };
+    ModelChecker { run: check_small::<A>, view }
 }
 
-fn explore_small<A: Simulated>(
+fn check_small<A: Simulated>(
     options: &Options,
     goes_on: &(dyn Fn(Counts) -> bool + Sync),
-) -> Result<Exploration, OptionError> {
+) -> Result<CheckReport, OptionError> {
     let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
     explore_replaying::<A, ()>(scope, options, goes_on)
 }

@@ -11,7 +11,7 @@ use synod_simulator::{
     Draws, DynObserver, Site, repeating,
     untimed::{Action, Address, Chance, Judge as _, World},
 };
-use synod_telemetry::trace_file::Writer;
+use synod_telemetry::trace_file::{Writer, append_step};
 
 use crate::{
     counterexample::{
@@ -117,8 +117,10 @@ impl<A: Simulated> Drop for Live<A> {
 
 impl<N: Node> Observer<N> for Seen<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        let _ = serde_json::to_writer(&mut self.trace, step);
-        self.trace.push(b'\n');
+        if append_step(&mut self.trace, step, step.fault_event(nodes).as_deref()).is_err() {
+            // The broken line must end, so that the reader reports it.
+            self.trace.push(b'\n');
+        }
         if let Place::Node(node) = step.place {
             let disarm = |timers: &mut Vec<Timer>, timer: &N::Timer| {
                 let value = to_json(timer).unwrap_or_default();

@@ -1,11 +1,11 @@
 //! Gives each property of a run a verdict of its own.
 use synod_protocol::{
-    ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation,
+    ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation, compat,
     verdicts::{Verdict, Verdicts},
 };
 use synod_simulator::{CONVERGENCE, Config, Liveness, Outcome};
 
-use super::{LIVENESS, TERMINATION, after_the_heal};
+use super::{LIVENESS, TERMINATION, after_the_heal, too_few_left};
 use crate::{
     promise::Judged,
     simulated::{Simulated, invariant_names},
@@ -78,9 +78,7 @@ impl Properties {
                 Some(Judged::Broken(story)) => {
                     Verdict::Violated(story.lines().next().unwrap_or_default().into())
                 }
-                Some(Judged::Undecided(why)) => {
-                    Verdict::NotChecked(why.trim_start_matches("not decided: ").into())
-                }
+                Some(Judged::Undecided(why)) => Verdict::NotChecked(compat::parse_undecided(why).into()),
                 Some(Judged::Kept(_)) if !end.has_answers => {
                     Verdict::NotChecked("no call was answered".into())
                 }
@@ -102,12 +100,9 @@ impl Properties {
         early: Option<String>,
         ask: Ask<'_>,
     ) {
-        let sentence = || after_the_heal(liveness);
         let (unchecked, violated) = match liveness {
             Liveness::NotJudged => (early.or_else(|| Some("liveness.operations is 0".to_owned())), None),
-            Liveness::TooFewLeft { .. } => {
-                (Some(sentence().trim_start_matches("not checked: ").to_owned()), None)
-            }
+            Liveness::TooFewLeft { ended } => (Some(too_few_left(*ended)), None),
             // The cluster has served, but a run that ends early does not show that it finishes what it had begun.
             Liveness::Live { .. } => (early, None),
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
@@ -115,7 +110,7 @@ impl Properties {
         };
         verdicts.set(LIVENESS, Verdict::unless(unchecked.clone().or_else(|| ask(LIVENESS))));
         if let Some(property) = violated {
-            verdicts.set(property, Verdict::Violated(sentence()));
+            verdicts.set(property, Verdict::Violated(after_the_heal(liveness)));
         }
         if self.converges {
             verdicts

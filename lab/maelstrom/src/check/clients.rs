@@ -16,6 +16,8 @@ pub(super) struct Clients {
     pub(super) last_read: Option<Value>,
     /// The first doubt of each kind, in any history.
     pub(super) doubts: Vec<(String, String)>,
+    /// The message of each violation that was found, with its property.
+    pub(super) violations: Vec<(String, String)>,
     /// The types of the requests in all histories, and whether one of each type was served.
     kinds: Vec<(String, bool)>,
     /// The reason why the latest history proves too little, until one proves enough.
@@ -64,6 +66,7 @@ impl Clients {
             scripts,
             last_read,
             doubts: Vec::new(),
+            violations: Vec::new(),
             kinds: Vec::new(),
             unknown: Some("no request got a reply".into()),
         })
@@ -74,7 +77,9 @@ impl Clients {
         let (calls, mut findings) = (calls(steps, history), Findings::default());
         self.test.check_calls(&calls, &mut findings);
         if let Some(finding) = findings.violations.first() {
-            return Err(format!("{}: {}", finding.kind, finding.text.trim_end_matches(':')));
+            let message = format!("{}: {}", finding.kind, finding.text.trim_end_matches(':'));
+            self.violations.push((message.clone(), self.test.property_of(&finding.kind)));
+            return Err(message);
         }
         for doubt in findings.doubts {
             if self.doubts.iter().all(|(kind, _)| *kind != doubt.kind) {

@@ -11,7 +11,7 @@ use synod_protocol::verdicts::{self, Verdicts};
 use super::{Error, ProgramArgs};
 use crate::{
     Test, Verdict,
-    check::{Bounds, Budget, Checked},
+    check::{Bounds, Budget, CheckReport, Checked},
     files,
 };
 
@@ -92,10 +92,11 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
         }
     };
     let bounds = Bounds { budget, most_states: args.max_states };
-    let checked = test.check(bounds, Some(&log), &|counts| progress(&format!("{} states", counts.unique)));
+    let CheckReport { checked, violated } =
+        test.check_report(bounds, Some(&log), &|counts| progress(&format!("{} states", counts.unique)));
     progress("");
 
-    let (verdict, properties) = (checked.verdict(), properties(&test, &checked));
+    let (verdict, properties) = (checked.verdict(), properties(&test, &checked, violated));
     let log = if verdict == Verdict::Broken { files::last_lines(&log) } else { Vec::new() };
     if args.json {
         let Checked { counts, steps, problem, path, ending, warnings } = checked;
@@ -128,7 +129,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
 }
 
 /// A search ends at its first problem, which leaves the other properties unchecked.
-fn properties(test: &Test, checked: &Checked) -> Verdicts {
+fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdicts {
     let Some((verdict, why)) = &checked.problem else {
         return test.all_properties(&verdicts::Verdict::Holds);
     };
@@ -138,8 +139,8 @@ fn properties(test: &Test, checked: &Checked) -> Verdicts {
     }
     let mut all =
         test.all_properties(&verdicts::Verdict::NotChecked("the search ended at a violation".to_owned()));
-    let kind = why.split_once(": ").map_or(why, |(kind, _)| kind);
-    all.set(&test.property_of(kind), verdicts::Verdict::Violated(why.to_owned()));
+    let property = violated.unwrap_or_else(|| test.property_of(why));
+    all.set(&property, verdicts::Verdict::Violated(why.to_owned()));
     all
 }
 

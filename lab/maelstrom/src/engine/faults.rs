@@ -2,7 +2,7 @@
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;
-use synod_protocol::{Place, StepKind};
+use synod_protocol::{Place, StepKind, fault::FaultEvent};
 
 use super::{Broken, Engine, Event, Senders, node_id, routing::Packet};
 use crate::{Fault, Random, random::purpose};
@@ -36,7 +36,8 @@ impl<'a> Engine<'a> {
     }
 
     pub(super) fn begin_fault(&mut self, fault: &'a Fault) {
-        self.announce(fault.describe(&self.test.nodes));
+        let names = &self.test.nodes;
+        self.announce(FaultEvent::Began(fault.injected(names.len())), fault.describe(names));
         self.network.faults.push(fault);
         for &node in fault.nodes() {
             let process = &mut self.processes[node];
@@ -65,7 +66,9 @@ impl<'a> Engine<'a> {
             self.network.faults.remove(place);
         }
         if !matches!(fault, Fault::Clock(..)) {
-            self.announce(format!("healed: {}", fault.describe(&self.test.nodes)));
+            let names = &self.test.nodes;
+            let text = format!("healed: {}", fault.describe(names));
+            self.announce(FaultEvent::Ended(fault.injected(names.len())), text);
         }
         for &node in fault.nodes() {
             let process = &mut self.processes[node];
@@ -117,8 +120,9 @@ impl<'a> Engine<'a> {
         held
     }
 
-    fn announce(&mut self, what: String) {
-        self.run.faults.push((self.now, what.clone()));
-        self.trace(Place::Network, StepKind::Fault { what: what.into() });
+    fn announce(&mut self, event: FaultEvent, text: String) {
+        self.run.faults.push((self.now, text.clone()));
+        let step = self.run.trace.push(self.now, Place::Network, StepKind::Fault { what: text.into() });
+        self.run.trace.fault_events.insert(step, event);
     }
 }

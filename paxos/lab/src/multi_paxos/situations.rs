@@ -49,7 +49,7 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosSometimes {
         nodes: Nodes<'_, MultiPaxosNode>,
         tally: &mut Tally,
     ) {
-        self.partitions.watch(step);
+        self.partitions.observe(step, nodes);
         let Place::Node(id) = step.place else { return };
         match &step.what {
             StepKind::Handled { input, effects, view, .. } => {

@@ -4,7 +4,9 @@ use std::{
     time::Duration,
 };
 
-use synod_protocol::{Answer, ClientId, Effect, Nodes, Observer, Step, StepKind, Time, Violation};
+use synod_protocol::{
+    Answer, ClientId, Effect, Nodes, Observer, Step, StepKind, Time, Violation, fault::FaultEvent,
+};
 use synod_rpc::{CallId, Config, Failure, Rpc, RpcEvent, Service, Watch};
 
 use crate::meter::{Meter, Readings};
@@ -76,7 +78,7 @@ impl Observer<Rpc> for Figures {
                 self.seconds[second][usize::from(outcome.is_err())] += 1;
                 self.waits.extend(outcome.ok().map(|_| step.at - self.newest[&caller.client].1));
             }
-            StepKind::Fault { what } if !what.starts_with("liveness phase") => {
+            _ if step.fault_event(nodes).is_some_and(|event| !matches!(*event, FaultEvent::Phase(_))) => {
                 self.last_fault = Some(step.at)
             }
             _ => {}

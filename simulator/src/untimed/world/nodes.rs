@@ -67,7 +67,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let view = match view {
             Ok(view) => view,
             Err(assertion) => {
-                return self.assertion_failed(id, &describe_input(&self.observer, input), &assertion);
+                return self.assertion_failed(id, Some(&describe_input(&self.observer, input)), &assertion);
             }
         };
         let mut effects = std::mem::take(&mut self.effects);
@@ -99,7 +99,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         self.report_choices(id);
         let (node, view) = match booted {
             Ok(booted) => booted,
-            Err(assertion) => return self.assertion_failed(id, "booting", &assertion),
+            Err(assertion) => return self.assertion_failed(id, None, &assertion),
         };
         self.nodes[place(id)] = Some(node);
         let mut effects = std::mem::take(&mut self.effects);
@@ -124,8 +124,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
     }
 
-    fn assertion_failed(&mut self, id: NodeId, doing: &str, assertion: &str) {
-        self.violation.get_or_insert(violation(id, self.now, doing, assertion));
+    fn assertion_failed(&mut self, id: NodeId, input: Option<&str>, assertion: &str) {
+        self.violation.get_or_insert(violation(id, self.now, input, assertion));
     }
 
     fn carry_out(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {

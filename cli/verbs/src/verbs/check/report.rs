@@ -6,7 +6,7 @@ use synod_lab_core::{
     Subject,
     again::{program, word},
     counterexample::MOST_ROWS,
-    explore::{Exploration, Found, Listed},
+    explore::{CheckReport, Found, Listed},
     protocol::verdicts::{Verdict, Verdicts},
     styles::{BAD, GOOD, UNSURE, count},
     verdict::LIVENESS,
@@ -21,7 +21,7 @@ pub(super) struct Report {
     pub(super) algorithm: &'static str,
     /// The scope to explore after this one.
     pub(super) next: Option<Listed>,
-    pub(super) exploration: Exploration,
+    pub(super) exploration: CheckReport,
     pub(super) engine: Engine,
     /// The event that `--show` names.
     pub(super) show: Option<String>,
@@ -38,6 +38,11 @@ impl Report {
             Engine::Dfs { symmetry: true } => "dfs with symmetry",
             Engine::Simulation { .. } => "simulation",
         }
+    }
+
+    /// Returns the bounds, followed by the properties that could not be checked.
+    fn bounds(&self) -> String {
+        synod_protocol::compat::bounds_text(&self.exploration.bounds, &self.exploration.unchecked)
     }
 
     fn is_exhausted(&self) -> bool {
@@ -88,7 +93,7 @@ impl Report {
         };
         let mut lines = vec![
             format!("{} · scope {}: {}", self.algorithm, explored.scope, explored.about),
-            format!("  bounds     {}", explored.bounds),
+            format!("  bounds     {}", self.bounds()),
             format!(
                 "  explored   {states}, {} steps between them, depth {depth}, by {}",
                 grouped(generated),
@@ -196,7 +201,7 @@ impl Report {
             "scope": explored.scope,
             "nodes": explored.nodes,
             "budget": explored.budget.iter().map(|(name, part)| ((*name).to_owned(), json!(part))).collect::<serde_json::Map<_, _>>(),
-            "bounds": explored.bounds,
+            "bounds": self.bounds(),
             "engine": self.engine(),
             "verdict": match self.exit() {
                 Exit::Holds => "holds",

@@ -57,9 +57,13 @@ impl Options {
         let flags = values.iter().flatten().count();
         let set =
             FLAGS.iter().zip(values).filter_map(|((name, _), value)| Some(((*name).to_owned(), value?)));
-        let set = set.chain(args.liars.knobs()).chain(args.set.iter().map(|turned| turned.0.clone()));
-        let (faults, set) =
-            (args.faults.clone().map(|faults| faults.0), node_knobs::named(&entry.subject, set));
+        let fault_settings = args.faults.iter().flat_map(|faults| faults.settings.clone());
+        let explicit = args.set.iter().map(|setting| setting.0.clone());
+        let set = node_knobs::named(
+            &entry.subject,
+            set.chain(args.liars.knobs()).chain(fault_settings).chain(explicit),
+        );
+        let faults = args.faults.clone().map(|faults| faults.classes);
         Ok(Options { entry, seed, faults, swarm: args.swarm, lecture, scenario, set, flags })
     }
 

@@ -73,13 +73,15 @@ impl Report {
     /// Returns the run in a line: `raft, seed 7: 5 nodes, 8 clients, all faults`.
     fn headline(&self) -> String {
         let Config { seed, nodes, clients, .. } = self.config;
-        let faults = self.config.faults();
+        let faults = self.config.fault_kinds();
         let names = || faults.iter().map(|fault| fault.name()).collect::<Vec<_>>().join(", ");
         let strikes = match &self.config.scenario {
             Some(scenario) if scenario.name.is_empty() => "a scenario".to_owned(),
             Some(scenario) => format!("the scenario \"{}\"", scenario.name),
             None if faults.is_empty() => "no faults".to_owned(),
-            None if Fault::DEFAULT.iter().all(|fault| faults.contains(fault)) => "all faults".to_owned(),
+            None if Fault::DEFAULT.iter().all(|fault| faults.contains(&fault.kind())) => {
+                "all faults".to_owned()
+            }
             None if faults.len() > 6 => format!("{} classes of faults", faults.len()),
             None => names(),
         };

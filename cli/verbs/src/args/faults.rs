@@ -1,0 +1,54 @@
+//! The flag `--faults`. Its names and its help come from the table of fault kinds.
+use synod_protocol::fault::FaultKind;
+use synod_simulator::{Config, Fault};
+
+/// The faults that a user has listed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Faults {
+    pub classes: Vec<Fault>,
+    /// The settings, by name and value, that enable the kinds for which [`Fault`] has no variant.
+    pub settings: Vec<(String, String)>,
+}
+
+impl Faults {
+    pub(super) fn parse(list: &str) -> Result<Faults, String> {
+        let mut classes = Vec::new();
+        let mut settings = Vec::new();
+        for name in list.split(',') {
+            let newer = FaultKind::named(name.trim()).filter(|kind| Fault::of_kind(*kind).is_none());
+            match newer.and_then(Config::fault_setting) {
+                Some(setting) => settings.push(setting),
+                None => classes.push(name),
+            }
+        }
+        let classes = Fault::list(&classes.join(",")).map_err(|error| error.to_string())?;
+        Ok(Faults { classes, settings })
+    }
+
+    /// Returns the text for `-h`, which only names the kinds.
+    pub(super) fn help() -> String {
+        format!("{INTRODUCTION}: {}. {}", names(|_| true), shorthands())
+    }
+
+    /// Returns the text for `--help`, which explains each kind.
+    pub(super) fn long_help() -> String {
+        let rows: String =
+            FaultKind::ALL.iter().map(|kind| format!("{kind:<14} {}\n", kind.description())).collect();
+        format!("{INTRODUCTION}:\n\n{rows}\n{}", shorthands())
+    }
+}
+
+const INTRODUCTION: &str = "Fault classes to inject, separated by commas";
+
+fn shorthands() -> String {
+    let not_in_all = names(|kind| !Fault::DEFAULT.iter().any(|fault| fault.kind() == kind));
+    format!(
+        "Or `none`, or `all`: every class, tolerated or not, except {not_in_all} [default: all that the algorithm tolerates, or those \
+         of --scenario; some algorithms have a default scenario]"
+    )
+}
+
+fn names(is_listed: fn(FaultKind) -> bool) -> String {
+    let kinds = FaultKind::ALL.iter().filter(|kind| is_listed(**kind));
+    kinds.map(|kind| kind.name()).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,105 @@
+//! The wording of fault events in summaries, diagrams and timelines. No code reads it back, so it is free to change.
+use alloc::{
+    string::{String, ToString},
+    vec::Vec,
+};
+use core::fmt::{Display, Formatter, Result};
+
+use super::{ByzantineFault, FaultEvent, FaultKind, InjectedFault, Partition, Phase};
+use crate::{NodeId, compat};
+
+impl Display for FaultEvent {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        match self {
+            FaultEvent::Began(fault) => write!(f, "{fault}"),
+            FaultEvent::Ended(fault) => write!(f, "healed: {fault}"),
+            FaultEvent::AllEnded => f.write_str("healed: everything"),
+            FaultEvent::Phase(phase) => write!(f, "liveness phase: {phase}"),
+            FaultEvent::Byzantine(fault) => write!(f, "{fault}"),
+            FaultEvent::Other(text) => f.write_str(text),
+        }
+    }
+}
+
+impl Display for InjectedFault {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        let nodes = names(&self.nodes, " ");
+        match (self.kind, &self.partition) {
+            (FaultKind::Flapping, Some(partition)) => write!(f, "flapping: {partition}"),
+            (_, Some(partition)) => write!(f, "{partition}"),
+            (kind, None) if self.nodes.is_empty() => write!(f, "{kind}"),
+            (FaultKind::PowerFailure, _) => write!(f, "power failure {nodes}"),
+            (FaultKind::Disk, _) => write!(f, "slow disk {nodes}"),
+            (FaultKind::FullDisk, _) => write!(f, "full disk {nodes}"),
+            (FaultKind::FailedSync, _) => write!(f, "the next sync of {nodes} fails"),
+            (FaultKind::BitRot, _) => write!(f, "bit rot {nodes}"),
+            (FaultKind::LatentError, _) => write!(f, "latent sector error {nodes}"),
+            (FaultKind::Misdirection, _) => write!(f, "misdirected write {nodes}"),
+            (FaultKind::CrashLoop, _) => write!(f, "crash loop {nodes}"),
+            (FaultKind::Pause, _) => write!(f, "paused {nodes}"),
+            (FaultKind::SlowNode, _) => write!(f, "slow node {nodes}"),
+            (FaultKind::ClockJump, _) => write!(f, "the clock of {nodes} jumps"),
+            (FaultKind::ClockStrobe, _) => write!(f, "strobed clock {nodes}"),
+            (FaultKind::Clog, _) => write!(f, "clogged {nodes}"),
+            (FaultKind::Delay, _) => write!(f, "messages from and to {nodes} are delayed"),
+            (FaultKind::Disconnect, _) => write!(f, "the connections of {nodes} break"),
+            (FaultKind::Filter, _) => {
+                let message = self.message_kind.as_deref().unwrap_or("message of some kind");
+                write!(f, "no {message} from or to {nodes}")
+            }
+            (kind, _) => write!(f, "{kind} {nodes}"),
+        }?;
+        self.amount_ms.map_or(Ok(()), |amount| write!(f, " by {amount} ms"))
+    }
+}
+
+impl Display for Partition {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        match self {
+            Partition::TwoWay { sides: [one, other], bridge } => {
+                write!(f, "cut {} | {}", names(one, " "), names(other, " "))?;
+                bridge.map_or(Ok(()), |bridge| write!(f, ", bridged by {bridge}"))
+            }
+            Partition::OneWay { from, to } => {
+                write!(f, "one-way cut {} -> {}", names(from, " "), names(to, " "))
+            }
+            Partition::Ring(ring) => write!(f, "ring of majorities {}", names(ring, " - ")),
+        }
+    }
+}
+
+impl Display for Phase {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        match self {
+            Phase::Liveness { healed, cut_off, byzantine_active } => {
+                write!(f, "{} healed", names(healed, " "))?;
+                if !cut_off.is_empty() {
+                    write!(f, ", {} cut off", names(cut_off, " "))?;
+                }
+                if *byzantine_active {
+                    f.write_str(", and the liars go on")?;
+                }
+                Ok(())
+            }
+            Phase::Convergence { healed } => write!(f, "{} healed too", names(healed, " ")),
+        }
+    }
+}
+
+impl Display for ByzantineFault {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        // The stored form reads well enough. To reword it, write the new text here, and leave the stored form as it is.
+        f.write_str(&compat::byzantine_text(self))
+    }
+}
+
+impl Display for FaultKind {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        f.pad(self.name())
+    }
+}
+
+/// Joins the names of nodes: `n1 n3`.
+pub(crate) fn names(nodes: &[NodeId], separator: &str) -> String {
+    nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(separator)
+}
