@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use insta::assert_snapshot;
 use synod_tests_child::{Child, Program};
 
 /// Starts a script with a short limit, and returns the message with which `wait` panics.
@@ -24,7 +25,12 @@ fn a_child_that_does_not_end_is_killed_and_named() {
         assert!(message.starts_with(&format!("`sh -c {script}` did not end within 100ms")), "{message}");
     }
     let message = gives_up("exec sleep 900", |child| assert!(child.says("ready")));
-    assert!(message.contains("did not say \"ready\" within 100ms"), "{message}");
+    assert_snapshot!(message, @r#"
+    `sh -c exec sleep 900` did not say "ready" within 100ms, and was killed
+    stdout:
+
+    stderr:
+    "#);
 }
 
 #[test]

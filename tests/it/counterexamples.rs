@@ -5,6 +5,7 @@ use std::{
     sync::{LazyLock, atomic::AtomicBool},
 };
 
+use insta::assert_snapshot;
 use synod_lab::{
     Counterexample, Fault, Simulated, Subject,
     counterexample::{
@@ -79,7 +80,7 @@ fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
     // The replay ends as recorded. As a test it fails, except for an algorithm without this property.
     let story = file(report, ".replay.jsonl");
     let error = holds::<Doomed>(story).expect_err("it is violated").to_string();
-    assert!(error.starts_with("Two terms violated"), "{error}");
+    assert_snapshot!(error, @"Two terms violated: n1 leads a third one");
     assert_eq!(replay::<synod_lab::raft::Raft>(report.counterexample(), None, 1).violation, None);
     let test = file(report, ".rs");
     assert!(test.contains("#[test]\nfn doomed_two_terms_seed_"), "{test}");
@@ -134,10 +135,7 @@ fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
     );
     let story = file(&report, ".replay.jsonl");
     let violated = holds::<Lazy>(story).expect_err("it is violated").to_string();
-    assert!(
-        violated.contains("0 of 1 operations") && violated.contains(" got no response to "),
-        "{violated}"
-    );
+    assert_snapshot!(violated, @"Liveness violated: n1 n3 were up and connected, but only 0 of 1 operations succeeded in 20s: c1 got no response to get 0; 4 other calls are also unanswered");
     let whole = replay::<Lazy>(found, None, 1);
     assert!(is_as_told(found, &whole));
     let last = replay::<Lazy>(found, Some(whole.rows.len()), 1);
@@ -171,7 +169,7 @@ fn what_needs_times_is_told_by_what_was_odd() {
         story.starts_with("{\"schema\":\"synod.replay/2\"") && story.contains("\n{\"draw\":{"),
         "{story}"
     );
-    assert!(holds::<Punctual>(story).expect_err("it is violated").to_string().contains("Right clocks"));
+    assert_snapshot!(holds::<Punctual>(story).expect_err("it is violated"), @"Right clocks violated: it is 0.225s, and 4.225s for a leader");
     let test = file(&report, ".rs");
     assert!(
         test.contains("//! the clock of n") && test.contains("#[test]\nfn punctual_right_clocks_seed_"),

@@ -5,11 +5,12 @@ use std::{
     process::Output,
 };
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab::{RunDefaults, raft::Raft};
 use synod_lab_checks::config;
 use synod_simulator::Fault;
-use synod_tests_child::Program;
+use synod_tests_child::{Program, labelled};
 
 /// Returns an empty folder of this test's own.
 fn folder(test: &str) -> PathBuf {
@@ -39,7 +40,12 @@ fn the_program_has_the_algorithms_that_it_was_given() {
     let (welcome, _) = synod(&here, "", 0);
     assert!(welcome.contains("synod-wrong run raft"), "{welcome}");
     let (_, refused) = synod(&here, "run multipaxos", 2);
-    assert!(refused.contains("[possible values: raft, doomed, forgetful, leaky, restless]"), "{refused}");
+    assert_snapshot!(refused, @"
+    error: invalid value 'multipaxos' for '<ALGORITHM>'
+      [possible values: raft, doomed, forgetful, leaky, restless]
+
+    For more information, try '--help'.
+    ");
 }
 
 /// The tests of this crate make their configurations themselves.
@@ -77,7 +83,7 @@ fn an_answer_that_no_order_explains_ends_the_run() {
     let here = folder("forgetful");
     let document = json(&here, "run forgetful --seed 7 --files none", 1);
     let why = document["verdicts"]["invariants"]["why"].as_str().expect("a reason");
-    assert!(why.starts_with("Linearizability violated: ") && why.contains("returned -1, but "), "{why}");
+    assert_snapshot!(why, @"Linearizability violated: client 3: get of 1 returned -1, but every valid order gives null");
     assert_eq!(document["verdicts"]["linearizability"]["holds"], false);
     assert!(document["end_ns"].as_u64() < Some(20_000_000_000), "it goes on until {}", document["end_ns"]);
     let (text, _) = synod(&here, "run forgetful --seed 7 --files none", 1);
@@ -88,7 +94,7 @@ fn an_answer_that_no_order_explains_ends_the_run() {
 fn what_a_check_finds_can_be_replayed() {
     let here = folder("checked");
     let (text, _) = synod(&here, "check doomed", 1);
-    assert!(text.contains("✗ Two terms violated"), "{text}");
+    assert_snapshot!(labelled(&text, "✗"), @"✗ Two terms violated: n1 leads a third one");
     let file = "synod-out/check-doomed/doomed-one-two-terms.replay.jsonl";
     assert!(text.contains(&format!("synod-wrong replay {file}")), "{text}");
     assert_eq!(json(&here, &format!("replay {file}"), 1)["as_told"], true);
@@ -173,14 +179,16 @@ fn a_counterexample_that_was_harmed_is_refused() {
     // A size that no cluster has is refused.
     let nodes =
         story.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;
-    for (count, said) in [
-        ("0", "1 to 1000 nodes"),
-        ("4000000000", "1 to 1000 nodes"),
-        ("9", "is missing from this configuration"),
-    ] {
+    let mut messages = Vec::new();
+    for count in ["0", "4000000000", "9"] {
         let text = story.replacen(&format!("\"nodes\":{nodes}"), &format!("\"nodes\":{count}"), 1);
         fs::write(here.join("sized"), text).expect("a file");
         let (_, stderr) = synod(&here, "replay sized --edited", 2);
-        assert!(stderr.contains(said), "{count}: {stderr}");
+        messages.push(stderr.to_owned());
     }
+    assert_snapshot!(messages.concat(), @"
+    error: sized: line 1 is invalid: a cluster must have 1 to 1000 nodes, not 0
+    error: sized: line 1 is invalid: a cluster must have 1 to 1000 nodes, not 4000000000
+    error: sized: line 1 is invalid: n3 is one of 9 nodes but is missing from this configuration
+    ");
 }

@@ -2,6 +2,7 @@
 //! nothing. A node refuses to boot only if it could not keep an invariant at all, and then names that invariant.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use insta::assert_snapshot;
 use synod_atomic_commit::{
     Ballot, Branch, CommitEvent, Config, Decision, MicroOp, Protocol, Response, Run, TxnId, Why,
     paxos_commit, three_phase, two_phase,
@@ -327,5 +328,5 @@ fn the_last_life() {
     let node = boots::<two_phase::TwoPhase>(1, &config, persistent(Run::LAST_LIFE - 1));
     assert_eq!(node.persistent().life, Run::LAST_LIFE);
     let said = why_not::<two_phase::TwoPhase>(1, config, persistent(Run::LAST_LIFE));
-    assert!(said.starts_with("Exactly once"), "{said}");
+    assert_snapshot!(said, @"Exactly once: no two lives of n1 have the same number");
 }

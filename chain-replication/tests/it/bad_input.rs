@@ -2,6 +2,7 @@
 //! here.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use insta::assert_snapshot;
 use synod_chain_replication::{Body, ChainEvent, Config, Configuration, Epoch, Index, Reads, Round};
 use synod_kv::{Store, Value};
 use synod_protocol::{Caller, ClientId, Effects, Replicated, Shared, Time};
@@ -164,13 +165,14 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     let good = config(3);
     good.validate().expect("the defaults make sense");
     let heartbeat_interval = good.detection_interval;
-    for (config, error, why) in [
-        (Config { servers: vec![], ..good.clone() }, NoServers, "at least one server"),
-        (Config { servers: vec![n(1), n(2), n(1)], ..good.clone() }, ServerTwice, "listed twice"),
-        (Config { least: 4, ..good.clone() }, NeverServes, "least must be"),
-        (Config { least: 0, reads: Reads::Apportioned, ..good.clone() }, NeverServes, "least must be"),
-        (Config { heartbeat_interval, ..good.clone() }, HeartbeatTooSlow, "must be shorter"),
-        (Config { max_entries_per_update: 0, ..good.clone() }, NothingMayBeSent, "must be at least 1"),
+    let mut messages = Vec::new();
+    for (config, error) in [
+        (Config { servers: vec![], ..good.clone() }, NoServers),
+        (Config { servers: vec![n(1), n(2), n(1)], ..good.clone() }, ServerTwice),
+        (Config { least: 4, ..good.clone() }, NeverServes),
+        (Config { least: 0, reads: Reads::Apportioned, ..good.clone() }, NeverServes),
+        (Config { heartbeat_interval, ..good.clone() }, HeartbeatTooSlow),
+        (Config { max_entries_per_update: 0, ..good.clone() }, NothingMayBeSent),
     ] {
         assert_eq!(config.validate(), Err(error), "{error}");
         let boot = || {
@@ -178,6 +180,14 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         };
         let panic = catch_unwind(AssertUnwindSafe(boot)).expect_err("it starts");
         let said = panic.downcast_ref::<String>().cloned().unwrap_or_default();
-        assert!(said.contains(why), "{said}");
+        messages.push(said.to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    invalid configuration: a chain needs at least one server
+    invalid configuration: a server is listed twice: each has one place in the chain
+    invalid configuration: least must be at least 1, and at most the number of servers, or no chain is long enough to answer
+    invalid configuration: least must be at least 1, and at most the number of servers, or no chain is long enough to answer
+    invalid configuration: heartbeat_interval must be shorter than detection_interval, or every server is considered dead
+    invalid configuration: max_entries_per_update must be at least 1
+    ");
 }

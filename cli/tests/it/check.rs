@@ -6,9 +6,11 @@ use std::{
     time::{Duration, Instant},
 };
 
+use insta::assert_snapshot;
 use serde_json::Value;
+use synod_tests_child::labelled;
 
-use crate::{exits, fails, folder, has, has_all, json_of, prints, program, stderr, stdout, synod};
+use crate::{exits, folder, has_all, json_of, prints, program, stderr, stderr_of, stdout, synod};
 
 #[test]
 fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
@@ -65,7 +67,20 @@ fn the_way_to_an_event_is_shown() {
     assert!(replayed.starts_with("  until a leader is elected; nothing was violated"), "{replayed}");
     assert!(replayed.contains("LEADS TERM 1") && replayed.ends_with("  nothing is violated\n"), "{replayed}");
     let never = stdout(&synod(&folder, &format!("{boot} --show another-leader-takes-over")));
-    has(&never, "another-leader-takes-over did not occur");
+    assert_snapshot!(never, @"
+    raft · scope boot: elections with crash and restart, from the first boot
+      bounds     3 nodes, from the first boot; crashes=1,drops=0,duplicates=0,timers=1,requests=0,retries=0; 0 clients with 0 calls in all
+      explored   15,597 states, 49,447 steps between them, depth 15, by bfs
+      always     Election Safety · Leader Append-Only · Log Matching · Leader Completeness · State Machine Safety · no assertion of a node fails · No node reads a clock
+      unchecked  Confirmed Reads · Linearizability · Liveness (sweeps check these)
+      sometimes  a node crashed (depth 1) · a crash lost a record (depth 4) · a node came back (depth 2) · a leader is elected (depth 5)
+      never      another leader takes over · two candidates stand in one term · a command is committed · an entry of an earlier term is committed · a conflicting entry is cut · a read is answered without the log · a call that took effect comes again · a leader hears of a later term · a snapshot is installed · a change of members is committed · a leader is elected in joint consensus · a follower answers a read
+
+      no path is shown: another-leader-takes-over did not occur
+
+    ✓ holds in every state within these bounds
+      next       synod check raft --scope replication (two calls of a client under one leader)
+    ");
 }
 
 /// The first scope of Raft has no clients. Its report names a scope that has some, and so does the warning for a budget with calls.
@@ -75,10 +90,9 @@ fn a_scope_without_calls_names_one_that_has_some() {
     let folder = folder("check-next");
     let output = exits(&folder, "check raft --budget crashes=0,requests=1", 0);
     let text = stdout(&output);
-    has(&text, "0 clients with 0 calls in all");
-    has(&text, "\n  next       synod check raft --scope replication (two calls");
-    let why = "clients have no calls to make in the scope small; in --scope replication, they have 2\n";
-    has(&stderr(&output), why);
+    assert_snapshot!(labelled(&text, "bounds"), @"bounds     3 nodes, after 6 steps that are always the same; crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0; 0 clients with 0 calls in all");
+    assert_snapshot!(labelled(&text, "next"), @"next       synod check raft --scope replication (two calls of a client under one leader)");
+    assert_snapshot!(labelled(&stderr(&output), "warning:"), @"warning: --budget crashes=0,requests=1: clients have no calls to make in the scope small; in --scope replication, they have 2");
     let output = synod(&folder, "check raft --scope large --budget requests=2 --max-states 10");
     assert!(!stderr(&output).contains("warning"), "{}", stderr(&output));
     let last = synod(&folder, "check broadcast --scope crash");
@@ -88,23 +102,39 @@ fn a_scope_without_calls_names_one_that_has_some() {
 #[test]
 fn nonsense_is_refused() {
     let folder = folder("check-nonsense");
-    for (line, said) in [
-        ("check raft --scope boot --show a-leader-is-lost", "its events are a-node-crashed, "),
-        ("check raft --show a-node-crashed --engine dfs", "only --engine bfs"),
-        ("check raft --scope tiny", "there is no scope tiny"),
-        ("check raft --budget crash=1", "crash=1"),
-        ("check raft --engine quick", "quick"),
-        ("check raft --nodes 0", "--nodes"),
-        ("check multipaxos --nodes 2", "give --nodes 3 or more"),
-        ("check raft --symmetry", "--symmetry: bfs would ignore it and count every state: add --engine dfs"),
-        ("check raft --symmetry --engine simulation", "would ignore it"),
-        ("check raft --symmetry --explore 127.0.0.1:0", "--symmetry"),
-        ("check paxos --symmetry --engine dfs", "distinguishes its nodes by their ids"),
-        ("check raft --explore nowhere", "--explore"),
-        ("check raft --explore 127.0.0.1:0 --json", "--json"),
+    let mut messages = Vec::new();
+    for line in [
+        "check raft --scope boot --show a-leader-is-lost",
+        "check raft --show a-node-crashed --engine dfs",
+        "check raft --scope tiny",
+        "check raft --budget crash=1",
+        "check raft --engine quick",
+        "check raft --nodes 0",
+        "check multipaxos --nodes 2",
+        "check raft --symmetry",
+        "check raft --symmetry --engine simulation",
+        "check raft --symmetry --explore 127.0.0.1:0",
+        "check paxos --symmetry --engine dfs",
+        "check raft --explore nowhere",
+        "check raft --explore 127.0.0.1:0 --json",
     ] {
-        fails(&folder, line, 2, said);
+        messages.push(labelled(&stderr_of(&folder, line, 2), "error:"));
     }
+    assert_snapshot!(messages.join("\n"), @"
+    error: --show a-leader-is-lost: the scope boot has no such event: its events are a-node-crashed, a-crash-lost-a-record, a-node-came-back, a-leader-is-elected, another-leader-takes-over, two-candidates-stand-in-one-term, a-command-is-committed, an-entry-of-an-earlier-term-is-committed, a-conflicting-entry-is-cut, a-read-is-answered-without-the-log, a-call-that-took-effect-comes-again, a-leader-hears-of-a-later-term, a-snapshot-is-installed, a-change-of-members-is-committed, a-leader-is-elected-in-joint-consensus, a-follower-answers-a-read
+    error: --show: only --engine bfs records the path to an event, and dfs does not
+    error: there is no scope tiny: the scopes of raft are small, boot, replication, sessions, reads, late-refusal, takeover, conflict, led-again, figure-8, repeated, early, snapshot, membership, joint, transfer, follower-reads, medium, medium-votes, medium-sessions, medium-reads, large
+    error: invalid value 'crash=1' for '--budget <LIST>': there is no part `crash`; did you mean `crashes`?
+    error: invalid value 'quick' for '--engine <ENGINE>'
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=9
+    error: --nodes 2: the scope small begins with something that n3 does; give --nodes 3 or more
+    error: --symmetry: bfs would ignore it and count every state: add --engine dfs, or leave --symmetry out
+    error: --symmetry: simulation would ignore it and count every state: add --engine dfs, or leave --symmetry out
+    error: the argument '--symmetry' cannot be used with '--explore <ADDR>'
+    error: symmetry: this algorithm distinguishes its nodes by their ids; check it without symmetry
+    error: invalid value 'nowhere' for '--explore <ADDR>': invalid socket address syntax
+    error: the argument '--explore <ADDR>' cannot be used with '--json'
+    ");
 }
 
 #[test]

@@ -1,6 +1,9 @@
 //! The counterexamples, sweep reports, traces and histories of version 0.1.0 stay readable, with the same results.
 use std::path::PathBuf;
 
+use insta::assert_snapshot;
+use synod_tests_child::labelled;
+
 use crate::{copy, exits, folder, has, json_of, own, prints};
 
 /// Returns a folder of this test's own, with all of these files.
@@ -48,8 +51,7 @@ fn tallies_of_version_0_1_add_up() {
     let document = json_of(&exits(&here, "sweep --json --merge sweep-0-of-2.json sweep-1-of-2.json", 0));
     assert_eq!(document["hashes"], "8de32047b366dbc6");
     let violated = prints(&here, "sweep --merge 3pc.sweep.json", 1);
-    let first = "✗ seed 2: AC1 Agreement violated: of c2.18, n2 decides abort, and n3 decided commit\n";
-    assert!(violated.starts_with(first), "{violated}");
+    assert_snapshot!(labelled(&violated, "✗"), @"✗ seed 2: AC1 Agreement violated: of c2.18, n2 decides abort, and n3 decided commit");
     has(&violated, "seeds        3 of 300, 1 violated, 0 undecided\n");
 }
 
@@ -58,11 +60,8 @@ fn histories_of_version_0_1_are_judged_as_they_were() {
     let here = files("compat-lin");
     let judged = prints(&here, "lin raft.history.jsonl 2pc.history.jsonl", 0);
     let lines: Vec<&str> = judged.lines().collect();
-    assert!(lines[0].starts_with("raft.history.jsonl: 22 operations on kv: ✓ linearizable"), "{judged}");
-    assert!(
-        lines[1].starts_with("2pc.history.jsonl: 23 transactions on 12 keys: ✓ serializable"),
-        "{judged}"
-    );
+    assert_snapshot!(lines[0], @"raft.history.jsonl: 22 operations on kv: ✓ linearizable; 22 calls: 22 succeeded (with a response), 0 failed, 0 unknown");
+    assert_snapshot!(lines[1], @"2pc.history.jsonl: 23 transactions on 12 keys: ✓ serializable; and strict-serializable; 23 calls: 21 succeeded (`true`), 2 failed (`false`), 0 unknown");
 }
 
 /// The beginning of a trace of each algorithm: its configuration, and its steps.

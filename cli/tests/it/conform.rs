@@ -1,5 +1,7 @@
 //! `synod conform`: what it says and returns for runs that conform, that do not, and that had more faults than their algorithm tolerates.
-use crate::{copy, exits, folder, has, own, prints, read_file, synod, write_file};
+use insta::assert_snapshot;
+
+use crate::{copy, exits, folder, own, prints, read_file, synod, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -16,8 +18,7 @@ fn an_answer_with_another_value_is_rejected_at_its_step() {
     let edited = trace.replace(r#"{"Done":{"value":null}}"#, r#"{"Done":{"value":7}}"#);
     write_file(&here, "edited.jsonl", edited);
     let said = prints(&here, "conform edited.jsonl", 1);
-    assert!(said.starts_with("REJECTED at step "), "{said}");
-    has(&said, r#"with {"value":7}, but {"value":null} is expected"#);
+    assert_snapshot!(said, @r#"REJECTED at step 494, after 318 actions: n2 answers c8#2 with {"value":7}, but {"value":null} is expected"#);
 }
 
 #[test]
@@ -26,10 +27,10 @@ fn three_phase_commit_with_late_messages_is_beyond_its_spec() {
     let here = folder("conform-late");
     synod(&here, "run 3pc --seed 1 --ops 100 --sim-time 5s --faults delay --out . --whole");
     let said = prints(&here, "conform trace.jsonl", 3);
-    assert!(
-        said.starts_with("beyond what 3pc promises: the ") && said.contains("took more than 50ms"),
-        "{said}"
-    );
+    assert_snapshot!(said, @"
+    beyond what 3pc promises: the PreAck that n2 sent n3 in step 112 took more than 50ms
+      the run follows atomic-commit/ThreePhase.tla until step 159, where Decide is not enabled
+    ");
 }
 
 #[test]

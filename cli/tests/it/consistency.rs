@@ -1,9 +1,10 @@
 //! Models weaker than linearizability, tested end to end.
 use std::path::{Path, PathBuf};
 
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::{fails, folder, json_of, prints, report, synod, write_file};
+use crate::{folder, json_of, prints, report, stderr_of, synod, write_file};
 
 /// Writes a history with a line for each client, call time, operation and output.
 fn write(here: &Path, name: &str, operations: &[(u32, u32, &str, &str)]) {
@@ -42,9 +43,9 @@ fn what_is_not_linearizable_keeps_something_weaker() {
     let (weaker, lines): (Vec<&str>, Vec<&str>) = lines.into_iter().partition(|line| line.starts_with("  "));
     assert!(lines.len() == 4 && operations.len() == 8, "{text}");
     assert!(lines.iter().all(|line| line.contains("✗ not linearizable: ")), "{text}");
-    assert!(lines[0].ends_with("; still sequential"), "{text}");
-    assert!(lines[1].ends_with("; still causal"), "{text}");
-    assert!(lines[2].ends_with("; still monotonic-reads, monotonic-writes, writes-follow-reads"), "{text}");
+    assert_snapshot!(lines[0], @r#"stale: 3 operations on kv: ✗ not linearizable: line 2: client 2 [10, 15]: get of "x" returned null, but every valid order of these 2 operations gives 1; still sequential"#);
+    assert_snapshot!(lines[1], @r#"buffers: 4 operations on kv: ✗ not linearizable: line 3: client 1 [10, 15]: get of "y" returned null, but every valid order of these 2 operations gives 2; still causal"#);
+    assert_snapshot!(lines[2], @r#"forgetful: 2 operations on kv: ✗ not linearizable: line 2: client 1 [10, 15]: get of "x" returned null, but every valid order of these 2 operations gives 1; still monotonic-reads, monotonic-writes, writes-follow-reads"#);
     // The weakest models that are violated have a line of their own, and so has the reason.
     assert!(
         weaker[0] == "  not sequential:" && weaker[1].starts_with("    no order explains the reads, "),
@@ -103,7 +104,11 @@ fn one_model_is_judged_alone() {
 #[test]
 fn a_model_that_does_not_exist_is_refused() {
     let here = some_histories("consistency-nonsense");
-    fails(&here, "lin --consistency strong stale", 2, "choose one of linearizable, sequential, causal, ");
-    fails(&here, "lin --consistency causal stale --html page.html", 2, "--html shows linearizability");
+    assert_snapshot!(stderr_of(&here, "lin --consistency strong stale", 2), @"
+    error: invalid value 'strong' for '--consistency <C>': unknown consistency model `strong`; choose one of linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads; and for transactions read-uncommitted, strong-session-read-uncommitted, strong-read-uncommitted, read-committed, strong-session-read-committed, strong-read-committed, snapshot-isolation, strong-session-snapshot-isolation, strong-snapshot-isolation, serializable, strong-session-serializable, strict-serializable
+
+    For more information, try '--help'.
+    ");
+    assert_snapshot!(stderr_of(&here, "lin --consistency causal stale --html page.html", 2), @"error: --html shows linearizability; leave out --consistency, or leave out --html");
     assert!(!here.join("page.html").exists());
 }

@@ -1,9 +1,11 @@
 //! `synod net` and `synod pi`: the examples of their pages, exit codes, limits and bad input.
 use std::path::{Path, PathBuf};
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
+use synod_tests_child::labelled;
 
-use crate::{copy, fails, folder, has, json_of, own, read_file, stdout, synod, write_file};
+use crate::{copy, fails, folder, json_of, own, read_file, stderr_of, stdout, synod, write_file};
 
 /// Returns a folder with the models of both crates.
 fn with_models(test: &str) -> PathBuf {
@@ -88,20 +90,32 @@ fn mistakes_are_named_with_their_place() {
     write_file(&here, "wrong.pi", "agent A = a\nagent B = b.(c");
     write_file(&here, "typo.pi", "agent Sys = a.Sys\n");
     let cases = [
-        ("net coloured.pnml", 2, "coloured.pnml, line 3: coloured nets are not supported"),
-        ("net mutex.pnml --reach nowhere", 2, "the net has no place `nowhere`"),
-        ("net mutex.pnml --svg ./mutex.pnml", 2, "this is the input"),
-        ("net --replay mutex.pnml", 2, "line 1: this is not a trace"),
-        ("net missing.pnml", 10, "there is no such file"),
-        ("pi wrong.pi", 2, "wrong.pi, line 2, column 15: expected `)`"),
-        ("pi buffer.pi --weak Stack", 2, "there is no agent Stack"),
+        ("net coloured.pnml", 2),
+        ("net mutex.pnml --reach nowhere", 2),
+        ("net mutex.pnml --svg ./mutex.pnml", 2),
+        ("net --replay mutex.pnml", 2),
+        ("net missing.pnml", 10),
+        ("pi wrong.pi", 2),
+        ("pi buffer.pi --weak Stack", 2),
         // A mistyped agent is not taken for a channel.
-        ("pi typo.pi sys", 2, "did you mean Sys?"),
-        ("pi buffer.pi --step 1,2", 2, "there is no move 2"),
+        ("pi typo.pi sys", 2),
+        ("pi buffer.pi --step 1,2", 2),
     ];
-    for (line, code, words) in cases {
-        fails(&here, line, code, words);
+    let mut messages = Vec::new();
+    for (line, code) in cases {
+        messages.push(stderr_of(&here, line, code));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: coloured.pnml, line 3: coloured nets are not supported, and this one has the net type `symmetricnet`; export a plain place/transition net (the PNML type `ptnet`)
+    error: --reach 'nowhere': the net has no place `nowhere`; it has idle_1, waiting_1, critical_1, idle_2, waiting_2, critical_2, lock
+    error: --svg ./mutex.pnml: this is the input; name another file
+    error: mutex.pnml, line 1: this is not a trace; `synod run 2pc --whole` writes one as trace.jsonl
+    error: missing.pnml cannot be read: there is no such file
+    error: wrong.pi, line 2, column 15: expected `)`, but found the end
+    error: the process `Stack`, column 1: there is no agent Stack
+    error: typo.pi defines no agent sys; did you mean Sys?
+    error: --step: there is no move 2, because `(^link)('link<_1>.Cell<in,link> | Cell<link,out>)` has 1 move
+    ");
 }
 
 #[test]
@@ -162,7 +176,7 @@ fn pi_says_when_open_channels_are_why_there_is_no_deadlock() {
         agent System = Lock<ga,pa> | Lock<gb,pb> | User<ga,pa,gb,pb> | User<gb,pb,ga,pa>
         agent Closed = (^g,p)(g.p | 'g.'p)";
     write_file(&here, "l.pi", agents);
-    has(&stdout(&synod(&here, "pi l.pi System")), "only if the environment uses the open channels");
+    assert_snapshot!(labelled(&stdout(&synod(&here, "pi l.pi System")), "✓"), @"✓ deadlock-free  yes, but only if the environment uses the open channels");
     let (exit, json) = report(&here, "pi l.pi System");
     assert_eq!((exit, &json["restricted"]["open_channels"]), (0, &json!(["ga", "gb", "pa", "pb"])));
     assert_eq!(json["restricted"]["deadlock"]["moves"].as_array().map(Vec::len), Some(2));

@@ -2,8 +2,9 @@
 use std::{fs, io::Write, path::Path};
 
 use flate2::{Compression, write::GzEncoder};
+use insta::assert_snapshot;
 
-use crate::{folder, has, names_in, read_file, stderr, stdout, synod, write_file};
+use crate::{folder, names_in, read_file, stderr, stdout, synod, write_file};
 
 /// Each case has a file of `tests/histories` with flags, the exit code, and the expected output.
 const CASES: [(&str, i32, &str); 95] = [
@@ -212,11 +213,22 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
 #[test]
 fn a_history_that_begins_in_the_middle_is_recognised() {
     let here = folder("lin-middle");
-    for (value, said) in [("7", "does the history begin in the middle"), ("0", "pass --initial 0")] {
+    let mut messages = Vec::new();
+    for value in ["7", "0"] {
         let table = format!("client,op,key,value,start,end\na,get,x,{value},1,2\nb,put,x,1,3,4\n");
         write_file(&here, "a.csv", table);
-        has(&stdout(&synod(&here, "lin a.csv")), said);
+        messages.push(stdout(&synod(&here, "lin a.csv")));
     }
+    assert_snapshot!(messages.concat(), @r#"
+    a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 7, but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle, or is a client's file missing?
+      not even read-your-writes or monotonic-reads or monotonic-writes or writes-follow-reads:
+        line 2: client a: get of "x" → 7 [1, 2] read a value that was never written
+      2 calls: 2 succeeded (with a response), 0 failed, 0 unknown
+    a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 0, but no operation called by then explains that result; no operation wrote 0: if that is the initial value, pass --initial 0
+      not even read-your-writes or monotonic-reads or monotonic-writes or writes-follow-reads:
+        line 2: client a: get of "x" → 0 [1, 2] read a value that was never written
+      2 calls: 2 succeeded (with a response), 0 failed, 0 unknown
+    "#);
 }
 
 #[test]

@@ -1,10 +1,12 @@
 //! `synod run --lecture`, and continuing from its timeline in the debugger.
 use std::fs;
 
+use insta::assert_snapshot;
 use synod_lab::ALGORITHMS;
 use synod_telemetry::trace_file::Reader;
+use synod_tests_child::labelled;
 
-use crate::{again, fails, folder, has, report, stderr, stdout, synod, write_file};
+use crate::{again, folder, has, report, stderr, stderr_of, stdout, synod, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -56,15 +58,23 @@ fn what_cannot_be_continued_says_what_can() {
     let here = folder("continued");
     synod(&here, "run raft --lecture --files none --html film.html");
     write_file(&here, "other.html", "<html></html>");
-    for (line, remedy) in [
-        ("play film.html", "as in --step 120"),
-        ("play film.html --step 5000", "the last step of this run is"),
-        ("play other.html --step 1", "write it again with"),
-        ("play raft --step 1", "name an HTML timeline or a replay file"),
-        ("run raft --lecture --swarm", "cannot be used with"),
+    let mut messages = Vec::new();
+    for line in [
+        "play film.html",
+        "play film.html --step 5000",
+        "play other.html --step 1",
+        "play raft --step 1",
+        "run raft --lecture --swarm",
     ] {
-        fails(&here, line, 2, remedy);
+        messages.push(labelled(&stderr_of(&here, line, 2), "error:"));
     }
+    assert_snapshot!(messages.join("\n"), @r#"
+    error: film.html: say from which step of this run to continue, as in --step 120; the timeline's button "continue from here" shows the command
+    error: --step 5000: the last step of this run is 686; choose an earlier step
+    error: other.html: this page lacks the data to repeat its run; write it again with `synod run --html` or `synod replay --html`
+    error: --step: nothing has happened yet; name an HTML timeline or a replay file
+    error: the argument '--lecture' cannot be used with '--swarm'
+    "#);
 }
 
 /// Returns the captions of a lecture's nodes, with their crashes and restarts.

@@ -1,9 +1,12 @@
 //! Recorded histories, tested end to end.
 use std::{fs, io::Write};
 
+use insta::assert_snapshot;
+use synod_tests_child::labelled;
+
 use crate::{
-    exits, fails, folder, has, json_of, prints, program, read_file, refuses, says, stderr, stdout, synod,
-    write_file,
+    exits, fails, folder, has, json_of, output_of, prints, program, read_file, refuses, says, stderr, stdout,
+    synod, write_file,
 };
 
 const GOOD: &str = r#"{"client":1,"call":0,"return":10,"op":{"f":"write","value":3},"output":null}
@@ -23,8 +26,8 @@ fn each_file_gets_its_line_or_its_part_of_one_document() {
     write_file(&here, "bad.jsonl", BAD);
     let text = prints(&here, "lin good.jsonl bad.jsonl", 1);
     let lines: Vec<&str> = text.lines().collect();
-    assert!(lines[0].starts_with("good.jsonl: 3 operations on cas-register: ✓ linearizable"), "{text}");
-    assert!(lines[1].starts_with("bad.jsonl: 2 operations on register: ✗ not linearizable: "), "{text}");
+    assert_snapshot!(lines[0], @"good.jsonl: 3 operations on cas-register: ✓ linearizable; 3 calls: 2 succeeded (with a response), 0 failed, 1 unknown (without a response)");
+    assert_snapshot!(lines[1], @"bad.jsonl: 2 operations on register: ✗ not linearizable: line 2: client 2 [15, 20]: read returned null, but every valid order of these 2 operations gives 3; still sequential");
     // The operations of a violation follow, as long as they are few.
     assert_eq!(
         lines[2..4],
@@ -46,7 +49,12 @@ fn standard_input_is_a_file() {
     drop(writer);
     let output = program(&folder("lin-stdin"), "lin -").stdin(reader).output();
     assert_eq!(output.status.code(), Some(1));
-    assert!(stdout(&output).starts_with("-: 2 operations on register: ✗"), "{}", stdout(&output));
+    assert_snapshot!(stdout(&output), @"
+    -: 2 operations on register: ✗ not linearizable: line 2: client 2 [15, 20]: read returned null, but every valid order of these 2 operations gives 3; still sequential
+      line 1: client 1: write(3) → null [0, 10]
+      line 2: client 2: read → null [15, 20]
+      2 calls: 2 succeeded (with a response), 0 failed, 0 unknown
+    ");
 }
 
 /// A file may fit two formats: the program says which one it chose, if the verdict depends on it.
@@ -56,8 +64,8 @@ fn a_guess_that_counts_is_said() {
     let log = "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n";
     write_file(&here, "old.log", log);
     let output = exits(&here, "lin old.log", 0);
-    assert!(stdout(&output).starts_with("old.log: 1 operation on "), "{}", stdout(&output));
-    assert!(stderr(&output).starts_with("note: old.log: read as a log of etcd"), "{}", stderr(&output));
+    assert_snapshot!(stdout(&output), @"old.log: 1 operation on cas-register: ✓ linearizable; 1 call: 1 succeeded (`:fail`), 0 failed, 0 unknown");
+    assert_snapshot!(stderr(&output), @"note: old.log: read as a log of etcd, where `:fail :cas` says that the register held something else; if it says that nothing happened, use --format jepsen");
     assert_eq!(stderr(&synod(&here, "lin --format etcd old.log")), "");
 }
 
@@ -152,18 +160,16 @@ fn a_run_is_judged_again_from_its_file() {
 #[test]
 fn a_run_without_operations_is_judged_elsewhere() {
     let here = folder("lin-elsewhere");
-    for (algorithm, code, said) in [
-        ("mapreduce", 2, "these are MapReduce jobs, not reads and writes"),
-        (
-            "crdt",
-            3,
-            "`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly",
-        ),
-    ] {
+    let mut messages = Vec::new();
+    for (algorithm, code) in [("mapreduce", 2), ("crdt", 3)] {
         let run = format!("run {algorithm} --seed 1 --ops 3 --sim-time 2s --files history --out {algorithm}");
         exits(&here, &run, 0);
-        says(&here, &format!("lin {algorithm}/history.jsonl"), code, said);
+        messages.push(output_of(&here, &format!("lin {algorithm}/history.jsonl"), code));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: mapreduce/history.jsonl: these are MapReduce jobs, not reads and writes; their results are compared with a sequential run by `synod run mapreduce`
+    crdt/history.jsonl: ? not checked: no operation was recorded (`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly)
+    ");
 }
 
 /// Each value is enqueued twice, in any order, and a client dequeues a value that was never enqueued. The search exceeds the memory limit,
@@ -181,9 +187,12 @@ fn a_bound_leads_to_unknown() {
     let last = r#"{"client":99,"call":10,"return":11,"op":{"f":"deq"},"output":77}"#;
     write_file(&here, "hard", format!("{all}{last}\n"));
     let text = prints(&here, "lin --memory 100KB hard", 3);
-    has(&text, "? not decided");
-    has(&text, "\n  the search reached line 19: client 99: deq");
-    has(&text, "a larger --memory");
+    assert_snapshot!(text, @"
+    hard: 19 operations on queue: ? not decided: the search would need more than 100000 bytes
+      the search reached line 19: client 99: deq → 77 [10, 11], after 94 % of the calls
+      try a larger --memory, or record with fewer clients: the work grows with the operations that overlap
+      19 calls: 19 succeeded (with a response), 0 failed, 0 unknown
+    ");
 }
 
 /// One kind of lock may be released by any client, another only by its owner, and the file does not say which one it is about.
@@ -195,8 +204,13 @@ fn who_may_release_a_lock_is_said() {
     write_in_turn(&here.join("kept.jsonl"), &[taken, (release, "false")]);
     let stolen = synod(&here, "lin stolen.jsonl");
     has(&stdout(&stolen), "✓");
-    has(&stderr(&stolen), "--model fenced-lock");
-    has(&stdout(&synod(&here, "lin kept.jsonl")), "pass --model fenced-lock");
+    assert_snapshot!(stderr(&stolen), @"note: stolen.jsonl: a client released the lock without holding it, which `lock` allows; --model fenced-lock does not");
+    assert_snapshot!(stdout(&synod(&here, "lin kept.jsonl")), @r#"
+    kept.jsonl: 2 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock; still sequential
+      line 1: client 0: acquire("a") → true [0, 1]
+      line 2: client 1: release("b") → false [2, 3]
+      2 calls: 2 succeeded (with a response), 0 failed, 0 unknown
+    "#);
     exits(&here, "lin kept.jsonl --model fenced-lock", 0);
     exits(&here, "lin stolen.jsonl --model fenced-lock", 1);
 }
@@ -206,7 +220,12 @@ fn a_bank_with_other_balances_gets_a_hint() {
     let here = folder("lin-balances");
     let (read, paid) = (r#""f":"read""#, (r#""f":"transfer","from":0,"to":1,"amount":5"#, "true"));
     write_in_turn(&here.join("bank.jsonl"), &[(read, "[100,100]"), paid, (read, "[95,105]")]);
-    has(&stdout(&synod(&here, "lin bank.jsonl")), "if each account starts with 100, pass --initial 100");
+    assert_snapshot!(stdout(&synod(&here, "lin bank.jsonl")), @"
+    bank.jsonl: 3 operations on bank: ✗ not linearizable: line 1: client 0 [0, 1]: read returned [100, 100], but it sums to 200, not 20; if each account starts with 100, pass --initial 100
+      not even sequential:
+        line 1 sums to 200, not 20
+      3 calls: 3 succeeded (with a response), 0 failed, 0 unknown
+    ");
     exits(&here, "lin bank.jsonl --initial 100", 0);
 }
 
@@ -217,7 +236,7 @@ fn a_table_with_expected_values_is_read() {
     let table =
         "client,op,value,expected,output,start,end\n1,write,3,,,1,2\n1,cas,4,3,true,3,4\n2,read,,,4,5,6\n";
     write_file(&here, "cas.csv", table);
-    has(&stdout(&synod(&here, "lin cas.csv")), "3 operations on cas-register: ✓");
+    assert_snapshot!(stdout(&synod(&here, "lin cas.csv")), @"cas.csv: 3 operations on cas-register: ✓ linearizable; 3 calls: 3 succeeded (with a response), 0 failed, 0 unknown");
 }
 
 /// Writes operations that follow one another, each from a client of its own.
@@ -252,8 +271,8 @@ fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
     write_in_turn(&here.join("reentrant"), &[taken, taken, stolen]);
     write_in_turn(&here.join("neither"), &[taken, stolen, kept]);
     let said = |file| stdout(&synod(&here, &format!("lin {file}")));
-    has(&said("fenced"), "pass --model fenced-lock");
-    has(&said("reentrant"), "pass --model reentrant-lock");
+    assert_snapshot!(labelled(&said("fenced"), "fenced:"), @r#"fenced: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock"#);
+    assert_snapshot!(labelled(&said("reentrant"), "reentrant:"), @r#"reentrant: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: acquire("a") returned true, but every valid order of these 2 operations gives a lock that is held before it; if its owner may take it again, pass --model reentrant-lock"#);
     assert!(!said("neither").contains("--model"), "{}", said("neither"));
 }
 
@@ -264,6 +283,11 @@ fn a_bank_with_other_balances_gets_its_hint_also_if_it_loses_money() {
     write_in_turn(&here.join("rich"), &[read("[100,100]"), read("[100,100]"), read("[100,90]")]);
     write_in_turn(&here.join("usual"), &[read("[11,11]"), read("[10,10]"), read("[10,10]")]);
     let said = |file| stdout(&synod(&here, &format!("lin --model bank {file}")));
-    has(&said("rich"), "sums to 200, not 20; if each account starts with 100");
+    assert_snapshot!(said("rich"), @"
+    rich: 3 operations on bank: ✗ not linearizable: line 1: client 0 [0, 1]: read returned [100, 100], but it sums to 200, not 20; if each account starts with 100, pass --initial 100
+      not even sequential:
+        line 1 sums to 200, not 20
+      3 calls: 3 succeeded (with a response), 0 failed, 0 unknown
+    ");
     assert!(!said("usual").contains("--initial"), "{}", said("usual"));
 }

@@ -1,10 +1,11 @@
 //! `synod lin` accounts for every row, and no word for an outcome turns a wrong history into a pass.
 use std::path::Path;
 
+use insta::assert_snapshot;
 use proptest::{prelude::*, sample::select};
 use serde_json::{Value, json};
 
-use crate::{folder, json_of, program, says, stdout, write_file};
+use crate::{folder, json_of, output_of, program, says, stdout, write_file};
 
 /// Checks a table whose rows are `op,value,cells`, one after the other on one key.
 #[track_caller]
@@ -103,7 +104,15 @@ fn a_status_in_porcupines_output_needs_its_meaning() {
     let get =
         r#"{"ClientId":1,"Input":{"Op":"get","Key":"k"},"Call":3,"Output":{"Status":"error"},"Return":4}"#;
     write_file(&here, "h", format!("{put}\n{get}"));
-    says(&here, "lin h", 2, "--outcome error=");
+    assert_snapshot!(output_of(&here, "lin h", 2), @"
+    error: h: the verdict may depend on the meaning of `error` (1 operation, first in line 2)
+      state it with --outcome error=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+        ok         the operation succeeded
+        fail       it certainly had no effect
+        unknown    it may have taken effect, as after a timeout
+        not-found  a read found no value
+        false      its condition did not hold, as for a `cas` that found another value
+    ");
     says(&here, "lin h --outcome error=not-found", 1, "✗");
 }
 

@@ -107,26 +107,45 @@ fn report(folder: &Path, line: &str) -> serde_json::Value {
     json_of(&synod(folder, &format!("{line} --json")))
 }
 
-/// Runs `synod`, and asserts its exit code and a part of its stdout or stderr.
+/// Runs `synod`, asserts its exit code, and returns its stdout followed by its stderr.
 #[track_caller]
-fn says(folder: &Path, line: &str, code: i32, expected: &str) {
+fn output_of(folder: &Path, line: &str, code: i32) -> String {
     let output = exits(folder, line, code);
-    has(&(stdout(&output) + &stderr(&output)), expected);
+    stdout(&output) + &stderr(&output)
 }
 
-/// Runs `synod`, and asserts that it prints this usage error and no result. Returns its stderr.
+/// Runs `synod`, asserts its exit code, and returns its stderr.
 #[track_caller]
-fn refuses(folder: &Path, line: &str, expected: &str) -> String {
+fn stderr_of(folder: &Path, line: &str, code: i32) -> String {
+    stderr(&exits(folder, line, code))
+}
+
+/// Runs `synod`, asserts that it reports a usage error and no result, and returns its stderr.
+#[track_caller]
+fn usage_error(folder: &Path, line: &str) -> String {
     let output = exits(folder, line, 2);
-    assert!(stderr(&output).contains(expected) && output.stdout.is_empty(), "{line}: {output:?}");
+    assert!(output.stdout.is_empty(), "{line}: {output:?}");
     stderr(&output)
 }
 
-/// Runs `synod`, and asserts its exit code and a part of its stderr.
+/// Asserts a part of [`output_of`]. Use this and the next two only where the output varies, and a snapshot elsewhere.
+#[track_caller]
+fn says(folder: &Path, line: &str, code: i32, expected: &str) {
+    has(&output_of(folder, line, code), expected);
+}
+
+/// Asserts a part of [`usage_error`], and returns all of it.
+#[track_caller]
+fn refuses(folder: &Path, line: &str, expected: &str) -> String {
+    let error = usage_error(folder, line);
+    has(&error, expected);
+    error
+}
+
+/// Asserts a part of [`stderr_of`].
 #[track_caller]
 fn fails(folder: &Path, line: &str, code: i32, expected: &str) {
-    let error = stderr(&exits(folder, line, code));
-    assert!(error.contains(expected), "{line}: {expected:?} is not in\n{error}");
+    has(&stderr_of(folder, line, code), expected);
 }
 
 #[track_caller]

@@ -1,7 +1,8 @@
 //! `synod completions` and `synod man`.
+use insta::assert_snapshot;
 use synod_tests_child::Program;
 
-use crate::{exits, fails, folder, has_all, prints, read_file, stderr, stdout, synod, write_file};
+use crate::{exits, folder, has_all, prints, read_file, stderr, stderr_of, stdout, synod, write_file};
 
 #[test]
 fn every_shell_gets_a_script_that_knows_verbs_flags_and_algorithms() {
@@ -14,7 +15,14 @@ fn every_shell_gets_a_script_that_knows_verbs_flags_and_algorithms() {
             assert!(is_value || stdout(&script).contains(word), "{shell}: {word}");
         }
     }
-    fails(&here, "completions tcsh", 2, "[possible values: bash");
+    assert_snapshot!(stderr_of(&here, "completions tcsh", 2), @"
+    error: invalid value 'tcsh' for '<SHELL>'
+      [possible values: bash, elvish, fish, powershell, zsh]
+
+      tip: a similar value exists: 'zsh'
+
+    For more information, try '--help'.
+    ");
 }
 
 /// Checks the completions of `synod sw` and `synod run mul`.
@@ -41,7 +49,7 @@ fn there_is_a_page_for_the_program_and_one_for_each_verb() {
     let here = folder("man");
     has_all(&stdout(&synod(&here, "man")), &[".TH synod 1", "synod\\-sweep(1)"]);
     has_all(&stdout(&synod(&here, "man run")), &[".TH synod-run 1", "\\-\\-scenario"]);
-    fails(&here, "man walk", 2, "there is no command walk; there are: new, run, lin");
+    assert_snapshot!(stderr_of(&here, "man walk", 2), @"error: there is no command walk; there are: new, run, lin, sweep, measure, replay, play, shrink, trace, doctor, check, compare, mapreduce, maelstrom, net, pi, lab, cluster, node, kv, call, admin, torture, certs, merge, spec, conform, completions, man");
 
     let written = prints(&here, "man --out pages", 0);
     let names: Vec<_> = written.lines().collect();

@@ -1,7 +1,11 @@
 //! `synod mapreduce`: jobs on files, with workers that are processes of `synod` itself.
 use std::fs;
 
-use crate::{exits, fails, folder, has, json_of, program, read_file, stderr, stdout, synod, write_file};
+use insta::assert_snapshot;
+
+use crate::{
+    exits, fails, folder, has, json_of, program, read_file, stderr, stderr_of, stdout, synod, write_file,
+};
 
 #[test]
 #[ignore = "slow"]
@@ -73,28 +77,39 @@ fn a_job_runs_as_it_was_typed_for_hadoop() {
 fn what_is_not_built_for_hadoop_is_refused_by_name() {
     let here = folder("mapreduce-refused");
     write_file(&here, "text", "a\n");
-    for (option, said) in [
-        ("-libjars a.jar", "-libjars is not supported: no Java classes run here"),
-        ("-outptu x", "did you mean -output?"),
-        ("-inputformat SequenceFileInputFormat", "SequenceFileInputFormat is not supported"),
-        (
-            "-partitioner my.Partitioner",
-            "-partitioner Partitioner is not supported; KeyFieldBasedPartitioner",
-        ),
-        ("-D mapred.skip.map.max.skip.records=1", "-D mapred.skip.map.max.skip.records is not supported"),
-        ("-D mapreduce.job.reduces=many", "write a whole number"),
-        ("-D mapred.text.key.partitioner.options=1", "is not a key option"),
-        ("-input hdfs://host/text", "files of this machine"),
-        ("-input no*", "no file or folder has such a name"),
-        ("-combiner org.apache.hadoop.mapred.lib.LongSumReducer", "no Java classes run here"),
-        ("-files text,text", "two files for the programs are called text"),
+    let mut messages = Vec::new();
+    for option in [
+        "-libjars a.jar",
+        "-outptu x",
+        "-inputformat SequenceFileInputFormat",
+        "-partitioner my.Partitioner",
+        "-D mapred.skip.map.max.skip.records=1",
+        "-D mapreduce.job.reduces=many",
+        "-D mapred.text.key.partitioner.options=1",
+        "-input hdfs://host/text",
+        "-input no*",
+        "-combiner org.apache.hadoop.mapred.lib.LongSumReducer",
+        "-files text,text",
     ] {
         let partitioner =
             if option.contains("key.partitioner") { " -partitioner KeyFieldBasedPartitioner" } else { "" };
         let line = format!(
             "mapreduce streaming -mapper cat -reducer cat -input text -output out {option}{partitioner}"
         );
-        fails(&here, &line, 2, said);
+        messages.push(stderr_of(&here, &line, 2));
         assert!(!here.join("out").exists(), "{line} has left something");
     }
+    assert_snapshot!(messages.concat(), @r#"
+    error: -libjars is not supported: no Java classes run here: leave it out
+    error: there is no option -outptu, neither here nor in Hadoop Streaming; did you mean -output?
+    error: -inputformat SequenceFileInputFormat is not supported; TextInputFormat, CombineTextInputFormat and NLineInputFormat are
+    error: -partitioner Partitioner is not supported; KeyFieldBasedPartitioner and HashPartitioner are
+    error: -D mapred.skip.map.max.skip.records is not supported; docs/mapreduce.md lists the properties that are. Programs find any other name among their variables, such as `my_limit` for -D my.limit=5
+    error: -D mapreduce.job.reduces=many: write a whole number that is not negative
+    error: "1" in "1" is not a key option; examples: -k1,1 -k2.3,2.5 -k2,2nr -n -r
+    error: hdfs://host/text: jobs read and write files of this machine; copy it here, as `hadoop fs -get` does
+    error: -input no*: no file or folder has such a name
+    error: -combiner org.apache.hadoop.mapred.lib.LongSumReducer is not supported, because no Java classes run here; to pass lines through, use `cat`
+    error: two files for the programs are called text: `PATH#NAME` gives one another name
+    "#);
 }

@@ -1,7 +1,8 @@
 //! `synod measure`: its formats, its independence of threads, and its reports of violations and bad input.
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::{exits, fails, folder, has, has_all, prints, read_file, stderr, stdout, synod, write_file};
+use crate::{exits, folder, has, has_all, prints, read_file, stderr, stderr_of, stdout, synod, write_file};
 
 const QUICK: &str = "measure raft --seeds 0..3 --faults none --ops 20 --sim-time 1s";
 
@@ -68,15 +69,25 @@ fn a_violation_is_counted_left_out_and_repeatable() {
 #[test]
 fn nonsense_is_refused_with_its_remedy() {
     let here = folder("measured-nonsense");
-    for (words, said) in [
-        ("--over nodes", "write SETTING=VALUES"),
-        ("--over nodes=3,2000", "with nodes=2000"),
-        ("--over node.nothing=1", "there are"),
-        ("--over nodes=3 --nodes 5", "both set nodes"),
-        ("--over nodes=3 --columns hops", "there are calls,"),
+    let mut messages = Vec::new();
+    for words in [
+        "--over nodes",
+        "--over nodes=3,2000",
+        "--over node.nothing=1",
+        "--over nodes=3 --nodes 5",
+        "--over nodes=3 --columns hops",
     ] {
-        fails(&here, &format!("{QUICK} {words}"), 2, said);
+        messages.push(stderr_of(&here, &format!("{QUICK} {words}"), 2));
     }
+    assert_snapshot!(messages.concat(), @r#"
+    error: invalid value 'nodes' for '--over <SETTING=VALUES>': write SETTING=VALUES, such as nodes=3,5,7 or clients=1..10; or write time
+
+    For more information, try '--help'.
+    error: with nodes=2000: nodes is 2000; it may be at most 1000
+    error: with node.nothing=1: --set node.nothing=1: a node has no setting "nothing" there; there are catch_up_timeout, cluster, election_timeout, follower_reads, heartbeat_interval, lease_drift_ppm, max_appends_in_flight, max_backoffs, max_bytes_in_flight, max_bytes_per_message, max_entries_per_append, max_entries_per_apply, max_uncommitted_bytes, max_uncommitted_entries, members, send_early, session_timeout, snapshot_after_bytes, snapshot_piece_bytes, spares
+    error: --over and --nodes both set nodes; leave one out
+    error: --columns: no run reported a column `hops`; there are calls, calls_per_s, p50_ms, p99_ms, messages, bytes
+    "#);
 }
 
 /// All nodes are paused in the seconds 2 and 3 of six.

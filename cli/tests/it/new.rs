@@ -1,7 +1,8 @@
 //! `synod new`: what it writes, and what it refuses. The tests of the crate `synod` run the project itself.
 use std::{collections::BTreeSet, fs, path::Path};
 
-use synod_tests_child::Program;
+use insta::assert_snapshot;
+use synod_tests_child::{Program, labelled};
 
 use crate::{
     exits, fails, folder, has, has_all, names_in, own, prints, program, read_file, stderr, stdout, synod,
@@ -142,7 +143,10 @@ fn credentials_get_a_warning_and_are_not_printed() {
     ] {
         let here = folder("new-credentials");
         let said = prints(&here, &format!("new a --git {given} --rev v1"), 0);
-        assert!(said.contains("has the URL's credentials") && !said.contains("secret"), "{said}");
+        assert!(!said.contains("secret"), "{said}");
+        insta::allow_duplicates! {
+            assert_snapshot!(labelled(&said, "warning:"), @"warning: Cargo.toml has the URL's credentials; before you commit it, move them to Git's credential helper");
+        }
         has(&read_file(&here, "a/Cargo.toml"), &format!("\nsynod = {{ git = \"{given}\", rev = \"v1\" }}\n"));
     }
 }

@@ -6,6 +6,7 @@ use std::{
     path::Path,
 };
 
+use insta::assert_snapshot;
 use serde_json::Value;
 use synod_lab::{
     chain::Chain,
@@ -17,7 +18,8 @@ use synod_lab::{
 };
 
 use crate::{
-    SHORT, exits, fails, folder, has, json_of, names_in, refuses, stderr, stdout, synod, write_file,
+    SHORT, exits, fails, folder, has, json_of, names_in, refuses, stderr, stdout, synod, usage_error,
+    write_file,
 };
 
 #[test]
@@ -97,20 +99,20 @@ fn a_scenario_that_makes_no_sense_is_refused_with_its_line() {
     let here = folder("scenario-nonsense");
     let rule =
         "[[rule]]\nwhen = \"leader_is_tired\"\npause = \"1s\"\npick = [{ do = \"crash\", lasts = \"1s\" }]\n";
-    for (text, said) in [
-        (
-            rule.to_owned(),
-            "bad.toml, line 2: there is no predicate \"leader_is_tired\"; valid names: leader_has",
-        ),
-        (
-            rule.replace("leader_is_tired", "two_servers_lead").replace("crash", "explode"),
-            "line 4: there is no injectable fault",
-        ),
-        ("[[rule]\n".into(), "line 1: "),
+    let mut messages = Vec::new();
+    for text in [
+        rule.to_owned(),
+        rule.replace("leader_is_tired", "two_servers_lead").replace("crash", "explode"),
+        "[[rule]\n".into(),
     ] {
         write_file(&here, "bad.toml", text);
-        refuses(&here, "run raft --scenario bad.toml", said);
+        messages.push(usage_error(&here, "run raft --scenario bad.toml"));
     }
+    assert_snapshot!(messages.concat(), @r#"
+    error: --scenario bad.toml, line 2: there is no predicate "leader_is_tired"; valid names: leader_has_uncommitted_entries, candidate_stands, two_servers_lead, server_lags_behind, leader_is_in_joint_consensus
+    error: --scenario bad.toml, line 4: there is no injectable fault "explode"; valid names: partition, one-way, crash, disk, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, clog, filter, flapping, wipe, disconnect
+    error: --scenario bad.toml, line 1: unclosed array table, expected `]`
+    "#);
 }
 
 #[test]
@@ -213,14 +215,16 @@ fn a_recorded_run_knows_its_configuration() {
     let chain = recorded::<Chain>(&trace).expect("it can be followed");
     assert!(chain.constants.contains(&("Shortest", 1.into())), "{:?}", chain.constants);
     // A setting that the trace spec does not support is reported, whatever the run did.
-    for (line, why) in [
-        ("run chain --set node.reads=apportioned", "reads are answered elsewhere"),
-        ("run chain --nodes 12", "more than eight servers"),
-    ] {
+    let mut messages = Vec::new();
+    for line in ["run chain --set node.reads=apportioned", "run chain --nodes 12"] {
         exits(&folder, &format!("{line} {usual}"), 0);
         let error = recorded::<Chain>(&trace).expect_err(line).to_string();
-        has(&error, why);
+        messages.push(error.to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    reads are answered elsewhere than at the tail, which the trace spec of chain does not model, so this run cannot be validated
+    its chain has more than eight servers, which the trace spec of chain does not model, so this run cannot be validated
+    ");
     // Nor is a trace compared that does not say how its nodes were configured.
     let text = fs::read_to_string(&trace).expect("a trace");
     let (header, steps) = text.split_once('\n').expect("a header");
@@ -228,7 +232,7 @@ fn a_recorded_run_knows_its_configuration() {
     header.as_object_mut().expect("an object").remove("node_config");
     fs::write(&trace, format!("{header}\n{steps}")).expect("it can be written");
     let error = recorded::<Chain>(&trace).expect_err("it does not say it").to_string();
-    has(&error, "does not say how its nodes were configured");
+    assert_snapshot!(error, @"the trace does not say how its nodes were configured; record the run again");
 }
 
 /// Fault injection stays within what the smallest clusters, and quorums larger than majorities, can tolerate.
@@ -247,5 +251,5 @@ fn small_chains_and_large_quorums_serve() {
     }
     // If every node is needed, no disk may be damaged, and a warning says so.
     let output = synod(&here, "run 2pc --seed 1 --ops 20 --sim-time 2s --faults bit-rot");
-    has(&stderr(&output), "bit-rot will damage no disk: 2pc cannot tolerate the loss of any");
+    assert_snapshot!(stderr(&output), @"warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway");
 }

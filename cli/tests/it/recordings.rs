@@ -1,9 +1,10 @@
 //! The debugger and `synod replay` notice a run that other code has made.
 use std::path::Path;
 
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::{exits, fails, folder, has, json_of, read_file, stderr, synod, write_file};
+use crate::{exits, folder, json_of, read_file, stderr, stderr_of, synod, write_file};
 
 const REPLAY: &str = "3pc-seed-2.replay.jsonl";
 const FILM: &str = "3pc-seed-2.html";
@@ -44,22 +45,29 @@ fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
     changed(&here, FILM, "other.html", &differing_from(4));
     let page = read_file(&here, FILM);
     write_file(&here, "lab.html", page.replace("`synod play ${word} ", "`cargo lab play part "));
-    fails(&here, "play lab.html --step 2", 2, "use `cargo lab play` in the lab's project");
-    let whose = "this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc";
-    for (line, said) in [
-        ("play student.html", whose),
-        ("play student.jsonl", whose),
-        ("replay student.jsonl", whose),
-        ("shrink student.jsonl", whose),
-        ("play other.html", "diverges from the recorded code at step 4 of the timeline"),
+    assert_snapshot!(stderr_of(&here, "play lab.html --step 2", 2), @"error: lab.html: this is a run of a student's code, which this program lacks; use `cargo lab play` in the lab's project");
+    let mut messages = Vec::new();
+    for line in [
+        "play student.html",
+        "play student.jsonl",
+        "replay student.jsonl",
+        "shrink student.jsonl",
+        "play other.html",
     ] {
-        fails(&here, line, 2, said);
+        messages.push(stderr_of(&here, line, 2));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: student.html: this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc. Open the timeline in a browser, or play it with the program of the project that made it
+    error: student.jsonl: this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc. Open the timeline in a browser, or play it with the program of the project that made it
+    error: student.jsonl: this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc. Open the timeline in a browser, or play it with the program of the project that made it
+    error: student.jsonl: this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc. Open the timeline in a browser, or play it with the program of the project that made it
+    error: other.html: this program's code diverges from the recorded code at step 4 of the timeline, so the debugger would show another run. Open the timeline in a browser, or record it again with this program
+    ");
     exits(&here, "replay student.jsonl --edited", 1);
 
     changed(&here, REPLAY, "other.jsonl", &differing_from(7));
     let output = synod(&here, "replay other.jsonl --json");
-    has(&stderr(&output), "at step 7 of the timeline");
+    assert_snapshot!(stderr(&output), @"warning: this program's code diverges from the recorded code at step 7 of the timeline");
     let said = json_of(&output);
     assert_eq!((&said["differs_at_step"], output.status.code()), (&7.into(), Some(1)));
 }
@@ -73,7 +81,7 @@ fn a_difference_after_the_recorded_steps_is_noticed() {
         assert!(recording["whole"].is_string(), "the run is too short");
         recording["whole"] = "other".into();
     });
-    has(&stderr(&synod(&here, "play late.html --step 10")), "at step 20000 of the timeline or later");
+    assert_snapshot!(stderr(&synod(&here, "play late.html --step 10")), @"error: late.html: this program's code diverges from the recorded code at step 20000 of the timeline or later, so the debugger would show another run. Open the timeline in a browser, or record it again with this program");
 }
 
 #[test]

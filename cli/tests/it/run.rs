@@ -1,6 +1,7 @@
 //! What a run prints and writes.
 use std::{fs, mem::discriminant, path::Path};
 
+use insta::assert_snapshot;
 use serde_json::Value;
 use synod_film::Film;
 use synod_lab::{
@@ -13,7 +14,7 @@ use synod_telemetry::trace_file::{Reader, TraceFileError};
 
 use crate::{
     SHORT, again, exits, fails, folder, has, has_all, json_of, names_in, prints, read_file, report, stderr,
-    stdout, synod, write_file,
+    stderr_of, stdout, synod, write_file,
 };
 
 #[test]
@@ -74,7 +75,11 @@ fn the_files_that_were_asked_for_are_written() {
         exits(&here, &format!("{SHORT} --files {kinds} --out {kinds}"), 0);
         assert_eq!(names_in(&here.join(kinds)), names, "--files {kinds}");
     }
-    fails(&here, &format!("{SHORT} --files traces"), 2, "unknown file kind \"traces\"");
+    assert_snapshot!(stderr_of(&here, &format!("{SHORT} --files traces"), 2), @r#"
+    error: invalid value 'traces' for '--files <LIST>': unknown file kind "traces": write trace,history,otlp,jaeger, or some of them, or none
+
+    For more information, try '--help'.
+    "#);
 }
 
 #[test]
@@ -199,7 +204,7 @@ fn a_long_run_is_written_in_stretches() {
     let said = stdout(&synod(&here, "trace o/trace.jsonl --svg chosen.svg --steps 10 30"));
     assert_eq!(said, "wrote chosen.svg\n");
 
-    has(&stdout(&synod(&here, "shrink o/trace.jsonl")), "nothing is violated");
+    assert_snapshot!(stdout(&synod(&here, "shrink o/trace.jsonl")), @"nothing is violated: there is nothing to shrink");
     steps_are_ordered_if_none_is_missing_that_matters(&here, &trace, whole.as_bytes());
 }
 
@@ -276,7 +281,8 @@ fn a_scenario_is_followed() {
     let endless = synod(&here, "run raft --seed 7 --sim-time 2s --scenario hunt.toml --verbose --files none");
     has(&stdout(&endless), "  operations = no limit");
     let command = again(&text);
-    assert!(command.contains("--scenario hunt.toml") && !command.contains("--faults"), "{command}");
+    assert!(!command.contains("--faults"), "{command}");
+    assert_snapshot!(command, @"run raft --seed 7 --scenario hunt.toml --ops 1000 --sim-time 20s");
     let once_more = stdout(&synod(&here, &format!("{command} --verbose --files none")));
     let hash = |text: &str| text.lines().find(|line| line.starts_with("trace hash")).map(ToOwned::to_owned);
     assert!(hash(&text).is_some() && hash(&text) == hash(&once_more));

@@ -1,8 +1,12 @@
 //! Options take effect, and findings are always reported.
 use std::fs;
 
+use insta::assert_snapshot;
+use synod_tests_child::labelled;
+
 use crate::{
-    exits, fails, folder, has, has_all, interrupted, json_of, prints, stderr, stdout, synod, write_file,
+    exits, fails, folder, has, has_all, interrupted, json_of, prints, stderr, stderr_of, stdout, synod,
+    write_file,
 };
 
 /// The path of the output folder is a file.
@@ -25,7 +29,7 @@ fn what_could_not_be_judged_is_no_success() {
     write_file(&here, "s.toml", rule);
     let told = "--scenario s.toml --set disk.damaged_at_most=5";
     let run = exits(&here, &format!("run raft --seed 1 --sim-time 5s --files none {told}"), 3);
-    has(&stdout(&run), " nodes failed permanently, which is more than the cluster tolerates");
+    assert_snapshot!(labelled(&stdout(&run), "?"), @"? liveness         not checked: 2 nodes failed permanently, which is more than the cluster tolerates");
     exits(&here, &format!("sweep raft --seeds 0..8 {told}"), 3);
     // This cluster loses only as many as it tolerates.
     exits(&here, "run raft --seed 1 --sim-time 5s --scenario s.toml --files none", 0);
@@ -63,7 +67,10 @@ fn a_sweep_has_the_nodes_that_its_scenario_names() {
     write_file(&here, "late.toml", late);
     // In a chain of three, the third is the master, which never fails.
     has(&prints(&here, "sweep chain --seeds 0..4 --scenario late.toml", 0), "4 crashes");
-    fails(&here, "sweep raft --seeds 0..4 --scenario three.toml", 2, "targets n7");
+    assert_snapshot!(stderr_of(&here, "sweep raft --seeds 0..4 --scenario three.toml", 2), @"
+    sweeping raft seeds 0..4
+    error: seed 0 cannot run with these options: rule 1 of the scenario targets n7, and the nodes are n1 to n3; name one of them, or have more nodes (nodes)
+    ");
 }
 
 /// Two-phase commit needs every disk, so none is damaged. A warning says so, however the fault was requested.
@@ -126,5 +133,5 @@ fn a_sweep_with_too_few_nodes_is_refused() {
 #[test]
 fn a_part_without_seeds_says_so_and_holds() {
     let output = exits(&folder("no-seeds"), "sweep raft --seeds 0..3 --shard 5/8", 0);
-    has(&stderr(&output), "there are fewer seeds than shards");
+    assert_snapshot!(labelled(&stderr(&output), "warning:"), @"warning: this shard has no seeds, because there are fewer seeds than shards");
 }

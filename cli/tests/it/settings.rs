@@ -1,14 +1,16 @@
 //! Flags, `--set`, `--over` and scenarios are one path to a run.
 use std::path::Path;
 
+use insta::assert_snapshot;
 use proptest::{
     prelude::*,
     sample::select,
     test_runner::{Config, RngSeed},
 };
 use serde_json::Value;
+use synod_tests_child::labelled;
 
-use crate::{exits, fails, folder, has, has_all, prints, report, stderr, stdout, synod, write_file};
+use crate::{exits, fails, folder, has, prints, report, stderr, stdout, synod, write_file};
 
 /// The ways to give one setting.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -197,9 +199,13 @@ fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     let here = folder("settings-explosion");
     let set = "--faults none --set nodes=5 --set node.layers=4 --set node.attempts=100 --set node.timeout=1ms --set max_steps=20000";
     let output = exits(&here, &format!("run rpc --seed 1 --files trace {set}"), 3);
-    has(&stderr(&output), "steps, which is its max_steps");
+    assert_snapshot!(stderr(&output), @"warning: the run was stopped at 0.077s of virtual time, after 20,002 steps, which is its max_steps");
     let text = stdout(&output);
-    has_all(&text, &["? invariants       not checked: ", "limit of steps"]);
+    assert_snapshot!(labelled(&text, "?"), @"
+    ? invariants       not checked: Bounded Attempts, At Least Once: the run reached its limit of steps at 0.077s
+    ? liveness         not checked: the run reached its limit of steps at 0.077s
+    ? receipts         not checked: no call was answered
+    ");
     exits(&here, "measure raft --over time --seeds 1 --sim-time 3s --faults none --set max_steps=500", 3);
     has(&prints(&here, "sweep raft --seeds 0..2 --set max_steps=100", 3), "0 violated, 2 undecided");
 }

@@ -1,7 +1,9 @@
 //! `synod spec`: which specs and models it takes, and how it prints a counterexample.
 use std::{fs, path::Path};
 
-use crate::{copy, exits, fails, folder, has, own, prints, read_file, says, stderr, stdout, write_file};
+use insta::assert_snapshot;
+
+use crate::{copy, exits, folder, has, own, prints, read_file, says, stderr, stderr_of, stdout, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -14,8 +16,7 @@ fn the_built_in_engine_has_models_of_the_set_and_of_mapreduce() {
 
 #[test]
 fn a_model_that_is_for_the_other_engine_is_named_with_its_options() {
-    let said = "pass --engine tlc --cfg bug_not_won_over";
-    fails(&folder("spec-other"), "spec paxos --cfg bug_not_won_over", 2, said);
+    assert_snapshot!(stderr_of(&folder("spec-other"), "spec paxos --cfg bug_not_won_over", 2), @"error: tla-checker has no model to check within --up-to test; for paxos/MCMultiPaxosReconfig.bug_not_won_over, pass --engine tlc --cfg bug_not_won_over");
 }
 
 #[test]
@@ -40,7 +41,10 @@ fn an_edited_spec_is_checked_and_its_counterexample_names_the_actions() {
         let output = exits(&folder, &format!("spec raft --cfg small_late_vote {option}"), 1);
         has(&stdout(&output), " HandleRequestVoteRequest(s");
     }
-    fails(&here, "spec raft --specs nowhere", 2, "--specs takes a folder");
+    assert_snapshot!(stderr_of(&here, "spec raft --specs nowhere", 2), @"
+    error: nowhere/expected.toml: No such file or directory (os error 2)
+    --specs takes a folder like tla/, with an expected.toml in each of its folders; `synod spec My.tla` needs none
+    ");
 }
 
 const OWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tla/tests/specs");
@@ -74,7 +78,10 @@ fn a_folder_with_expectations_is_read_as_tlc_reads_it() {
     }
     let expected = "model = [{ cfg = 'own/Square.small', breaks = 'NotNegative' }, { cfg = 'own/TwoLocks.small', distinct = 6 }]";
     write_file(&here, "own/expected.toml", expected);
-    has(&stderr(&exits(&here, "spec own --specs .", 0)), "deadlocks are checked only");
+    assert_snapshot!(stderr(&exits(&here, "spec own --specs .", 0)), @"
+    warning: the cfg names no INVARIANT and no PROPERTY, so none was checked
+    note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`
+    ");
     write_file(&here, "own/TwoLocks.small.cfg", "SPECIFICATION Spec CHECK_DEADLOCK TRUE");
     has(&prints(&here, "spec own --specs .", 1), "deadlock freedom is violated");
 }
@@ -84,12 +91,18 @@ fn a_pluscal_algorithm_needs_a_translation_and_only_that_is_checked() {
     let here = folder("spec-pluscal");
     write_file(&here, "A.cfg", "INIT Init NEXT Next");
     let translation = "\\* BEGIN TRANSLATION\nVARIABLE x\nInit == x = 0\nNext == x' = 0\n";
-    for (translation, code, said) in [("", 2, "has no translation"), (translation, 0, "not the PlusCal")] {
+    let mut messages = Vec::new();
+    for (translation, code) in [("", 2), (translation, 0)] {
         let text =
             format!("---- MODULE A ----\n(* --algorithm A begin skip; end algorithm *)\n{translation}====\n");
         write_file(&here, "A.tla", text);
-        fails(&here, "spec A.tla", code, said);
+        messages.push(stderr_of(&here, "spec A.tla", code));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: A.tla: its PlusCal algorithm has no translation; run `java -cp tla2tools.jar pcal.trans -nocfg A.tla`
+    warning: the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for
+    warning: the TLA+ of A.tla was checked, and not the PlusCal algorithm; after each edit of that, run `java -cp tla2tools.jar pcal.trans -nocfg A.tla`
+    ");
 }
 
 #[cfg(feature = "algorithms")]

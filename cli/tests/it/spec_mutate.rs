@@ -1,7 +1,8 @@
 //! `synod spec My.tla --mutate` counts a mutant as caught only if a property breaks.
+use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 
-use crate::{fails, has, json_of, spec_verdicts::model, stdout, synod, write_file};
+use crate::{has, json_of, spec_verdicts::model, stderr_of, stdout, synod, write_file};
 
 const LOCK: &str = r"EXTENDS Naturals
 VARIABLES held, n
@@ -100,10 +101,13 @@ Sound == job.tries < 2 /\ (job.state = "done" => job.ok)"#;
 
 #[test]
 fn a_spec_that_does_not_hold_or_has_no_property_is_refused() {
-    for (cfg, said) in
-        [("", "names no INVARIANT"), ("INVARIANT Init", "Init is violated without any mutation")]
-    {
+    let mut messages = Vec::new();
+    for cfg in ["", "INVARIANT Init"] {
         let here = model("mutate-refused", &[("M", LOCK)], &format!("INIT Init NEXT Next {cfg}"));
-        fails(&here, "spec M.tla --mutate", 2, said);
+        messages.push(stderr_of(&here, "spec M.tla --mutate", 2));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: M.cfg: it names no INVARIANT or PROPERTY that could catch a mutant
+    error: M.cfg: Init is violated without any mutation; fix that first
+    ");
 }

@@ -1,6 +1,7 @@
 //! `synod spec My.tla` says what it checked, and never "holds" of what it did not.
 use std::{fs, path::PathBuf};
 
+use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 
 use crate::{exits, folder, has, json_of, prints, program, report, stderr, stdout, synod, write_file};
@@ -49,7 +50,7 @@ fn a_cfg_may_repeat_the_keyword_constant() {
 #[test]
 fn a_cfg_without_a_property_gets_a_warning() {
     let here = model("spec-nothing", &[("M", COUNTER)], "INIT Init\nNEXT Next\nINVARIANT\n\\* Inv\n");
-    has(&stderr(&synod(&here, "spec M.tla")), "warning: the cfg names no INVARIANT");
+    assert_snapshot!(stderr(&synod(&here, "spec M.tla")), @"warning: the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for");
 }
 
 #[test]
@@ -152,6 +153,8 @@ Next == x' = (x % 2) + 1
         let modules = [("Count", count), ("Between", between), ("MC", "EXTENDS Between\nSmall == x < 3")];
         let output =
             synod(&model("spec-stale", &modules, "INIT Init NEXT Next INVARIANT Small"), "spec MC.tla");
-        assert!(stderr(&output).contains("Count.tla was checked, and not the PlusCal"), "{output:?}");
+        insta::allow_duplicates! {
+            assert_snapshot!(stderr(&output), @"warning: the TLA+ of Count.tla was checked, and not the PlusCal algorithm; after each edit of that, run `java -cp tla2tools.jar pcal.trans -nocfg Count.tla`");
+        }
     }
 }

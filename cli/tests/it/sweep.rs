@@ -2,9 +2,12 @@
 //! crate `tests`, with bugs that no algorithm here has.)
 use std::fs;
 
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::{exits, fails, folder, has, interrupted, json_of, prints, read_file, stderr, stdout, write_file};
+use crate::{
+    exits, folder, has, interrupted, json_of, prints, read_file, stderr, stderr_of, stdout, write_file,
+};
 
 const QUICK: &str = "sweep raft --seeds 0..12";
 
@@ -37,19 +40,25 @@ fn the_merged_parts_are_the_whole() {
     assert_eq!(merged["runs"], 12);
     assert!(merged["counts"]["delivered"].as_u64() > Some(1_000));
     // Parts that are missing, given twice, or of another sweep are refused.
-    for (files, said) in [
-        (parts[..2].join(" "), "parts are missing: 2/3"),
-        (format!("{} {}", parts[0], parts[0]), "part 0/3 does not fit"),
-        (format!("{} whole/sweep.json", parts[0]), "one of these is a whole sweep already"),
-        ("whole/sweep.json whole/sweep.json".to_owned(), "one of these is a whole sweep already"),
-        (
-            format!("{} {} parts/other/sweep-2-of-3.json", parts[0], parts[1]),
-            "these are parts of different sweeps",
-        ),
-        ("nowhere.json".to_owned(), "nowhere.json"),
+    let mut messages = Vec::new();
+    for files in [
+        parts[..2].join(" "),
+        format!("{} {}", parts[0], parts[0]),
+        format!("{} whole/sweep.json", parts[0]),
+        "whole/sweep.json whole/sweep.json".to_owned(),
+        format!("{} {} parts/other/sweep-2-of-3.json", parts[0], parts[1]),
+        "nowhere.json".to_owned(),
     ] {
-        fails(&here, &format!("sweep --merge {files}"), 2, said);
+        messages.push(stderr_of(&here, &format!("sweep --merge {files}"), 2));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: --merge: 1 of 3 parts are missing: 2/3
+    error: --merge: part 0/3 does not fit: give each of the 3 parts once
+    error: --merge: one of these is a whole sweep already, and has no other parts
+    error: --merge: one of these is a whole sweep already, and has no other parts
+    error: --merge: these are parts of different sweeps: raft 0..12 loss,duplication,delay,partition,one-way,crash,disk,clock,torn,failed-sync,full-disk,bit-rot,latent-error,misdirection,crash-loop,pause,slow-node,clock-jump,clock-strobe,bandwidth,clog,filter,flapping,wipe and raft 0..12 loss,duplication,delay,partition,one-way,crash,disk,clock,torn,failed-sync,full-disk,bit-rot,latent-error,misdirection,crash-loop,pause,slow-node,clock-jump,clock-strobe,bandwidth,clog,filter,flapping,wipe --set nodes=3
+    error: nowhere.json: there is no such file
+    ");
     // Reports that are truncated, of another schema, or edited.
     let part = read_file(&here, &parts[0]);
     write_file(&here, "runs.json", whole.replace("\"runs\": 12", "\"runs\": 0"));
@@ -57,37 +66,89 @@ fn the_merged_parts_are_the_whole() {
     write_file(&here, "of.json", part.replace("\"of\": 3", "\"of\": 0"));
     write_file(&here, "cut.json", &whole[..whole.len() / 2]);
     write_file(&here, "other.json", whole.replace("synod.sweep/1", "synod.sweep/9"));
-    for (file, said) in [
-        ("cut.json", "cut short"),
-        ("other.json", "synod.sweep/9"),
-        ("runs.json", "runs.json: 0 seeds run and 0 skipped do not add up to 12"),
-        ("index.json", "index.json: there is no part 9 of 3"),
-        ("of.json", "of.json: there is no part 0 of 0"),
-    ] {
-        fails(&here, &format!("sweep --merge {file}"), 2, said);
+    let mut messages = Vec::new();
+    for file in ["cut.json", "other.json", "runs.json", "index.json", "of.json"] {
+        messages.push(stderr_of(&here, &format!("sweep --merge {file}"), 2));
     }
+    assert_snapshot!(messages.concat(), @"
+    error: cut.json: it is not a sweep report, or it was cut short (EOF while parsing a list at line 102 column 56)
+    error: other.json: it has synod.sweep/9, and this program reads synod.sweep/1: sweep again
+    error: runs.json: 0 seeds run and 0 skipped do not add up to 12; was it edited? Sweep this shard again
+    error: index.json: there is no part 9 of 3; was it edited? Sweep this shard again
+    error: of.json: there is no part 0 of 0; was it edited? Sweep this shard again
+    ");
 }
 
 #[test]
 fn what_makes_no_sense_is_refused() {
     let here = folder("senseless");
-    for (line, said) in [
-        ("sweep", "which algorithm? `synod sweep raft`, or another: raft, paxos,"),
-        ("sweep raft --seeds 5..5", "there is no seed from 5 up to but excluding 5"),
-        ("sweep raft --seeds 9..3", "there is no seed"),
-        ("sweep raft --seeds many", "write A..B"),
-        ("sweep raft --shard 4/4", "there is no part 4 of 4"),
-        ("sweep raft --shard 0/0", "there is no part 0 of 0"),
-        ("sweep raft --shard 1", "write I/N"),
-        ("sweep --merge part.json --seeds 0..5", "cannot be used with"),
-        ("sweep --merge part.json --faults none", "cannot be used with"),
-        ("sweep raft --faults crash,earthquake", "earthquake"),
-        ("sweep raft --jobs 0", "--jobs"),
-        ("doctor", "--determinism"),
-        ("replay", "<FILE>"),
+    let mut messages = Vec::new();
+    for line in [
+        "sweep",
+        "sweep raft --seeds 5..5",
+        "sweep raft --seeds 9..3",
+        "sweep raft --seeds many",
+        "sweep raft --shard 4/4",
+        "sweep raft --shard 0/0",
+        "sweep raft --shard 1",
+        "sweep --merge part.json --seeds 0..5",
+        "sweep --merge part.json --faults none",
+        "sweep raft --faults crash,earthquake",
+        "sweep raft --jobs 0",
+        "doctor",
+        "replay",
     ] {
-        fails(&here, line, 2, said);
+        messages.push(stderr_of(&here, line, 2));
     }
+    assert_snapshot!(messages.concat(), @r#"
+    error: which algorithm? `synod sweep raft`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
+    error: invalid value '5..5' for '--seeds <A..B>': there is no seed from 5 up to but excluding 5
+
+    For more information, try '--help'.
+    error: invalid value '9..3' for '--seeds <A..B>': there is no seed from 9 up to but excluding 3
+
+    For more information, try '--help'.
+    error: invalid value 'many' for '--seeds <A..B>': write A..B, for the seeds from A up to but excluding B: 0..1000
+
+    For more information, try '--help'.
+    error: invalid value '4/4' for '--shard <I/N>': there is no part 4 of 4: they are counted from 0, write I/N, for part I of N, counted from 0: 0/4 to 3/4
+
+    For more information, try '--help'.
+    error: invalid value '0/0' for '--shard <I/N>': there is no part 0 of 0: they are counted from 0, write I/N, for part I of N, counted from 0: 0/4 to 3/4
+
+    For more information, try '--help'.
+    error: invalid value '1' for '--shard <I/N>': write I/N, for part I of N, counted from 0: 0/4 to 3/4
+
+    For more information, try '--help'.
+    error: the argument '--merge <FILE>...' cannot be used with '--seeds <A..B>'
+
+    Usage: synod sweep --merge <FILE>... [ALGORITHM]
+
+    For more information, try '--help'.
+    error: the argument '--merge <FILE>...' cannot be used with '--faults <LIST>'
+
+    Usage: synod sweep --merge <FILE>... [ALGORITHM]
+
+    For more information, try '--help'.
+    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect
+
+    For more information, try '--help'.
+    error: invalid value '0' for '--jobs <N>': 0 is not in 1..=1024
+
+    For more information, try '--help'.
+    error: the following required arguments were not provided:
+      --determinism
+
+    Usage: synod doctor --determinism
+
+    For more information, try '--help'.
+    error: the following required arguments were not provided:
+      <FILE>
+
+    Usage: synod replay <FILE>
+
+    For more information, try '--help'.
+    "#);
     assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "nothing was written");
 }
 
@@ -119,11 +180,11 @@ fn the_doctor_finds_every_seed_to_be_one_run() {
 fn the_trace_of_a_run_that_holds_has_no_story() {
     let here = folder("no-story");
     exits(&here, "run raft --seed 7 --ops 60 --sim-time 2s --out o", 0);
-    has(&prints(&here, "shrink o/trace.jsonl", 0), "nothing is violated");
-    fails(&here, "replay o/trace.jsonl", 2, "`synod shrink`");
+    assert_snapshot!(prints(&here, "shrink o/trace.jsonl", 0), @"nothing is violated: there is nothing to shrink");
+    assert_snapshot!(stderr_of(&here, "replay o/trace.jsonl", 2), @"error: o/trace.jsonl: this is the trace of a run and not yet a counterexample: if the run failed, `synod shrink` turns it into a replay file");
     let trace = read_file(&here, "o/trace.jsonl");
     write_file(&here, "cut.jsonl", &trace[..trace.len() - 40]);
-    fails(&here, "shrink cut.jsonl", 2, "is cut off");
+    assert_snapshot!(stderr_of(&here, "shrink cut.jsonl", 2), @"error: cut.jsonl: line 2644, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it");
 }
 
 /// A sweep applies a scenario and settings to each run. An invalid configuration is reported, and no seed is skipped silently.
@@ -166,15 +227,33 @@ fn a_sweep_follows_a_scenario_and_turns_knobs() {
         "{three} {one}"
     );
     assert_eq!(three["lost"], 0, "nothing but the scenario strikes");
-    for (line, said) in [
-        ("--set network.los=1", "did you mean network.loss?"),
-        ("--set network.loss=2", "write a share: 0.1, or 10%"),
-        ("--set nodes", "write NAME=VALUE"),
-        ("--set nodes=0", "nodes=0: raft needs 1 nodes at least"),
-        ("--set load.read=3", "there is no load.read; this algorithm has keys, skew, reads, values, "),
-        ("--set load.reads=300", "load.reads cannot be \"300\"; write the percentage of calls that read"),
+    let mut messages = Vec::new();
+    for line in [
+        "--set network.los=1",
+        "--set network.loss=2",
+        "--set nodes",
+        "--set nodes=0",
+        "--set load.read=3",
+        "--set load.reads=300",
     ] {
-        fails(&here, &format!("sweep raft --seeds 0..8 {line}"), 2, said);
+        messages.push(stderr_of(&here, &format!("sweep raft --seeds 0..8 {line}"), 2));
     }
-    fails(&here, "run multipaxos --faults wipe --seed 1", 2, "do not rejoin");
+    assert_snapshot!(messages.concat(), @r#"
+    error: invalid value 'network.los=1' for '--set <NAME=VALUE>': there is no setting "network.los"; did you mean network.loss?
+
+    For more information, try '--help'.
+    error: invalid value 'network.loss=2' for '--set <NAME=VALUE>': network.loss cannot be "2"; write a share: 0.1, or 10%
+
+    For more information, try '--help'.
+    error: invalid value 'nodes' for '--set <NAME=VALUE>': write NAME=VALUE: network.loss=10%
+
+    For more information, try '--help'.
+    sweeping raft seeds 0..8
+    error: nodes=0: raft needs 1 nodes at least
+    sweeping raft seeds 0..8
+    error: there is no load.read; this algorithm has keys, skew, reads, values, churn, fewest_voters and transfers
+    sweeping raft seeds 0..8
+    error: load.reads cannot be "300"; write the percentage of calls that read
+    "#);
+    assert_snapshot!(stderr_of(&here, "run multipaxos --faults wipe --seed 1", 2), @"error: wipe erases the disk of a node, and the nodes of this algorithm do not rejoin by themselves; leave it out");
 }

@@ -1,7 +1,8 @@
 //! Histories of transactions, tested end to end.
+use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::{exits, folder, has, json_of, prints, refuses, write_file};
+use crate::{exits, folder, json_of, prints, refuses, write_file};
 
 const LOST_UPDATE: &str = r#"{"client":1,"call":0,"return":10,"txn":[["r","x",[]],["append","x",1]],"ok":true}
 {"client":2,"call":0,"return":10,"txn":[["r","x",[]],["append","x",2]],"ok":true}
@@ -56,11 +57,25 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     told("lin stale.edn --consistency strict-serializable", 1);
     told("lin lost.jsonl --consistency strong-read-committed", 0);
     let skew = told("lin skew.jsonl --consistency snapshot-isolation", 0);
-    let first = "skew.jsonl: 2 transactions on 3 keys: ✓ no anomaly found against snapshot-isolation, \
-                 strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)\n";
-    assert!(skew.starts_with(first), "{skew}");
+    assert_snapshot!(skew, @"
+    skew.jsonl: 2 transactions on 3 keys: ✓ no anomaly found against snapshot-isolation, strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)
+      G2: T0 → T1 → T0
+        T0 read x as [] before T1 appended 1
+        T1 read y as [] before T0 appended 1
+        T0, line 1: read x [], append y 1, append z 1
+        T1, line 2: read y [], append x 1, append z 2
+      2 calls: 2 succeeded (`true`), 0 failed, 0 unknown
+    ");
     let skew = told("lin skew.jsonl", 1);
-    has(&skew, "✗ not serializable: G2; no anomaly found against strong-snapshot-isolation (no");
+    assert_snapshot!(skew, @"
+    skew.jsonl: 2 transactions on 3 keys: ✗ not serializable: G2; no anomaly found against strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)
+      G2: T0 → T1 → T0
+        T0 read x as [] before T1 appended 1
+        T1 read y as [] before T0 appended 1
+        T0, line 1: read x [], append y 1, append z 1
+        T1, line 2: read y [], append x 1, append z 2
+      2 calls: 2 succeeded (`true`), 0 failed, 0 unknown
+    ");
 }
 
 #[test]

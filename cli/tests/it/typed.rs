@@ -1,8 +1,9 @@
 //! The follow-up commands that a sweep and a run print all work.
+use insta::assert_snapshot;
 use synod_lab::{ALGORITHMS, Counterexample, counterexample::Course, node_knobs};
 use synod_protocol::Violation;
 use synod_simulator::Config;
-use synod_tests_child::Program;
+use synod_tests_child::{Program, labelled};
 
 use crate::{exits, folder, has, prints, read_file, stderr, stdout};
 
@@ -38,7 +39,7 @@ fn what_is_printed_can_be_typed() {
 fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     let here = folder("from-a-trace");
     let failing = "run raft --seed 4 --ops 20 --sim-time 1s --faults none --set liveness.within=1ms --out o";
-    has(&prints(&here, failing, 1), "synod shrink o/trace.jsonl");
+    assert_snapshot!(labelled(&prints(&here, failing, 1), "shorter"), @"shorter      synod shrink o/trace.jsonl");
     has(&prints(&here, "shrink o/trace.jsonl", 1), "fails in a timed run");
 }
 

@@ -1,5 +1,7 @@
 //! Each property has a verdict of its own in `run`, `sweep`, `check` and timelines.
+use insta::assert_snapshot;
 use serde_json::{Value, json};
+use synod_tests_child::labelled;
 
 use crate::{film_data, folder, has, has_all, prints, read_file, report, stderr, stdout, synod, write_file};
 
@@ -56,37 +58,32 @@ fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
     let here = folder("verdicts-runs");
     let jump = "[[rule]]\nat = \"1s\"\npick = [{ do = \"clock-jump\", who = \"n1\", lasts = \"1s\" }]\n";
     write_file(&here, "jump.toml", jump);
-    for (line, property, reason) in [
-        (
-            "spanner --scenario jump.toml --ops 100 --sim-time 3s",
-            "External Consistency",
-            "left its bound at ",
-        ),
-        (
-            "broadcast --ops 20 --sim-time 1s --set node.guarantee=best_effort",
-            "Convergence after the heal",
-            "best-effort",
-        ),
-        (
-            "rumour --ops 20 --sim-time 1s --set node.anti_entropy_every=0",
-            "Convergence after the heal",
-            "anti-entropy",
-        ),
-        (
-            "crdt --ops 20 --sim-time 1s --set liveness.operations=0",
-            "Convergence after the heal",
-            "liveness.operations is 0",
-        ),
-        ("snapshot --sim-time 1ms --set liveness.operations=0", "Conservation", "no snapshot"),
-        ("spanner --sim-time 1ms --set liveness.operations=0", "Commit Wait", "no transaction"),
-        ("raft --ops 20 --sim-time 1s --set load.reads=0", "Confirmed Reads", "no read"),
-        ("raft --sim-time 10ms --set liveness.operations=0", "Linearizability", "no call was answered"),
+    let mut messages = Vec::new();
+    for (line, property) in [
+        ("spanner --scenario jump.toml --ops 100 --sim-time 3s", "External Consistency"),
+        ("broadcast --ops 20 --sim-time 1s --set node.guarantee=best_effort", "Convergence after the heal"),
+        ("rumour --ops 20 --sim-time 1s --set node.anti_entropy_every=0", "Convergence after the heal"),
+        ("crdt --ops 20 --sim-time 1s --set liveness.operations=0", "Convergence after the heal"),
+        ("snapshot --sim-time 1ms --set liveness.operations=0", "Conservation"),
+        ("spanner --sim-time 1ms --set liveness.operations=0", "Commit Wait"),
+        ("raft --ops 20 --sim-time 1s --set load.reads=0", "Confirmed Reads"),
+        ("raft --sim-time 10ms --set liveness.operations=0", "Linearizability"),
     ] {
         let said = report(&here, &format!("run {line} --seed 1 --files none"));
         let verdict = entry(&said["properties"], property);
         assert_eq!(verdict["verdict"], "not-checked", "{line}");
-        assert!(verdict["reason"].as_str().is_some_and(|it| it.contains(reason)), "{line}: {verdict}");
+        messages.push(verdict["reason"].as_str().unwrap().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    the clock of n1 left its bound at 1.083s
+    best-effort broadcast does not promise it
+    without anti-entropy, a rumour may miss a site
+    liveness.operations is 0
+    no snapshot was completed
+    no transaction was answered
+    no read that needs a confirmation was answered
+    no call was answered
+    ");
 }
 
 #[test]
@@ -96,9 +93,17 @@ fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
         "sweep chord --seeds 0..4 --faults none --set network.loss=5% --set operations=20 --set safety=2s";
     let output = synod(&here, &format!("{line} --out whole"));
     let (text, warned) = (stdout(&output), stderr(&output));
-    has(&text, "checked      in every seed: Convergence after the heal, ");
-    has(&text, "checked      in 0 of 4 seeds: Sufficient Principals (in seed 0, the network lost");
-    has(&warned, "warning: Sufficient Principals was checked in only 0 of 4 seeds");
+    assert_snapshot!(labelled(&text, "checked"), @"
+    checked      in every seed: Convergence after the heal, Linearizability, Liveness, Single Holder
+    checked      in 0 of 4 seeds: Ordered Successor Lists (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
+    checked      in 0 of 4 seeds: Silence Means Death (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
+    checked      in 0 of 4 seeds: Sufficient Principals (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
+    ");
+    assert_snapshot!(labelled(&warned, "warning:"), @"
+    warning: Ordered Successor Lists was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
+    warning: Silence Means Death was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
+    warning: Sufficient Principals was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
+    ");
     assert!(!warned.contains("Single Holder"), "{warned}");
 
     let read = |path: &str| serde_json::from_str::<Value>(&read_file(&here, path)).expect("it is JSON");
@@ -139,5 +144,16 @@ fn a_model_check_names_what_it_leaves_out() {
     }
 
     let text = stdout(&synod(&here, "check bracha --scope twin --budget drops=1"));
-    has(&text, "? not checked: Totality: paths with a crash or a loss are left out\n✓ the rest holds");
+    assert_snapshot!(text, @"
+    bracha · scope twin: n1 tells n2 one value, and n3 and n4 another
+      bounds     4 nodes, after 11 steps that are always the same; crashes=0,drops=1,duplicates=0,timers=0,requests=0,retries=0; 2 clients with 2 calls in all; n5 is a twin of n1; twins talk to n3 n4, and their originals to the others; not checked: Totality, because paths with a crash or a loss are left out
+      explored   50,378 states, 317,453 steps between them, depth 18, by bfs
+      always     Agreement · Integrity · no assertion of a node fails · No node reads a clock
+      unchecked  No Correct Node Votes Twice · Convergence after the heal · Liveness (sweeps check these)
+      sometimes  a message was lost (depth 1) · all correct nodes deliver (depth 8) · a node delivers another value than it echoed (depth 6) · a call returned (depth 7)
+
+    ? not checked: Totality: paths with a crash or a loss are left out
+    ✓ the rest holds in every state within these bounds
+      next       synod check bracha --scope echoes (as twin, with the echoes to all correct nodes in any order)
+    ");
 }

@@ -1,4 +1,5 @@
 //! Settings that are not a tree, and signals that no process would send.
+use insta::assert_snapshot;
 use proptest::{
     collection::vec,
     prelude::*,
@@ -18,7 +19,7 @@ fn settings_that_are_no_tree_are_refused() {
     assert_eq!(Config::with_parents(&[1, 2, 1]).validate(4), Ok(()));
     assert_eq!(refusal(&[3, 2], 3), "the parent of n2 must be a number from 1 to 1");
     assert_eq!(refusal(&[1, 0], 3), "the parent of n3 must be a number from 1 to 2");
-    assert!(refusal(&[1], 3).contains("the places 1 to 3"));
+    assert_snapshot!(refusal(&[1], 3), @"the tree must have exactly the places 1 to 3, one for each node");
 }
 
 #[test]

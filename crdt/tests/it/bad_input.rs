@@ -1,6 +1,7 @@
 //! An invalid operation returns an error, and has no effect.
 use std::fmt::Debug;
 
+use insta::assert_snapshot;
 use synod_crdt::{
     AddWinsSet, Causal, ClockError, CrdtError, Dot, Fugue, GCounter, LamportStamp, LastWriterWins, Lattice,
     MovableTree, PnCounter, Rga,
@@ -123,5 +124,5 @@ fn a_state_whose_context_was_altered() {
     assert_eq!(serde_json::from_str::<Causal<AddWinsSet<u8>>>(&written).expect("it is right"), list);
     let altered = written.replace("[[1,1]]", "[]");
     let error = serde_json::from_str::<Causal<AddWinsSet<u8>>>(&altered).expect_err("it was altered");
-    assert!(error.to_string().contains("its context does not know"), "{error}");
+    assert_snapshot!(error, @"the state has an element that its context does not know: it was altered");
 }

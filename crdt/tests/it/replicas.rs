@@ -1,4 +1,5 @@
 //! Servers that replicate a board in the three ways: they agree, under any loss, order and crash.
+use insta::assert_snapshot;
 use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
     CausalMessage, Document, Dot, ProcessId, VersionVector,
@@ -350,12 +351,19 @@ fn settings_that_make_no_sense_are_refused() {
     let good = config(Replication::Op);
     good.validate().expect("the usual settings");
     let cases = [
-        ("at least one member", Config { members: vec![], ..good.clone() }),
-        ("listed twice", Config { members: vec![NodeId(1), NodeId(1)], ..good.clone() }),
-        ("exchange_interval", Config { exchange_interval: std::time::Duration::ZERO, ..good.clone() }),
-        ("most_kept", Config { most_kept: 0, ..good }),
+        Config { members: vec![], ..good.clone() },
+        Config { members: vec![NodeId(1), NodeId(1)], ..good.clone() },
+        Config { exchange_interval: std::time::Duration::ZERO, ..good.clone() },
+        Config { most_kept: 0, ..good },
     ];
-    for (reason, config) in cases {
-        assert!(config.validate().expect_err(reason).contains(reason));
+    let mut messages = Vec::new();
+    for config in cases {
+        messages.push(config.validate().unwrap_err().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    there must be at least one member
+    n1 is listed twice
+    exchange_interval must be above 0
+    most_kept must be at least 1
+    ");
 }

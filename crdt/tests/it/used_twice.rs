@@ -1,6 +1,7 @@
 //! Two replicas share an ID, or one is restored from an older file. That gives an error, and nothing is lost.
 use std::fmt::Debug;
 
+use insta::assert_snapshot;
 use serde::{Serialize, de::DeserializeOwned};
 use synod_crdt::{
     AddWinsSet, Causal, ClockError, CrdtError, Dot, DotStore, Fugue, LastWriterWins, Lattice, MovableTree,
@@ -86,7 +87,7 @@ fn one_dot_for_two_things() {
         both
     };
     let error = list.update(ANNA, both).expect_err("neither would be added");
-    assert!(error.to_string().starts_with("p1.1 names two different events"), "{error}");
+    assert_snapshot!(error, @"p1.1 names two different events: p1 is used twice, or lost its state");
     assert_eq!(list, Causal::default());
 
     let earlier = list.update(ANNA, |list, dot| list.add("tea", dot)).expect("an update");

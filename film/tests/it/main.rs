@@ -7,6 +7,7 @@ use std::io::{Read, Write};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use flate2::read::GzDecoder;
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_film::{Act, Camera, Film, Handled, Interpretation, Interpreter, Rank, Role, Shown};
 use synod_protocol::Violation;
@@ -167,7 +168,7 @@ fn a_stretch_becomes_a_picture() {
     assert!(!picture.contains("<script") && !picture.contains('\u{1}'), "{picture}");
     assert!(!film.svg(Some((0, 0))).expect("there is a step 0").contains("Ask"));
     let error = film.svg(Some((4, 9))).expect_err("there are no such steps").to_string();
-    assert!(error.contains("they are 0 to 3"), "{error}");
+    assert_snapshot!(error, @"the trace has no such steps: they are 0 to 3, FIRST must not exceed LAST, and the file of a long run leaves some out (`synod run --whole` keeps all)");
 }
 
 /// An algorithm that says more than its trace.

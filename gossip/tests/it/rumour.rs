@@ -1,4 +1,5 @@
 //! The claims of Demers et al. (1987), one test each. The lab's tests have the statistical ones.
+use insta::assert_snapshot;
 use synod_gossip::rumour::{
     Config, Exchange, Request, Rumour, RumourMessage,
     Timer::{AntiEntropy, Cycle},
@@ -138,11 +139,17 @@ fn feedback_about_an_old_version_does_not_cool_the_new_one() {
 fn settings_that_cannot_work_are_refused() {
     let usual = Config::new(3);
     assert_eq!(usual.validate(), Ok(()));
-    for (config, reason) in [
-        (Config { k: 0, ..usual.clone() }, "k must be at least 1"),
-        (Config { sites: 0, ..usual.clone() }, "sites must be at least 1"),
-        (Config { cycle: Default::default(), ..usual }, "between 1ms and 1h"),
+    let mut messages = Vec::new();
+    for config in [
+        Config { k: 0, ..usual.clone() },
+        Config { sites: 0, ..usual.clone() },
+        Config { cycle: Default::default(), ..usual },
     ] {
-        assert!(config.validate().is_err_and(|why| why.contains(reason)), "{reason}");
+        messages.push(config.validate().unwrap_err().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    k must be at least 1: a site has to tell a rumour before it can lose interest
+    sites must be at least 1
+    cycle is 0ns, but must be between 1ms and 1h
+    ");
 }

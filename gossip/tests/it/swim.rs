@@ -1,6 +1,7 @@
 //! The claims of SWIM (Das et al. 2002) and Lifeguard (Dadgar et al. 2018), and bugs that other implementations had.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_gossip::swim::{
     Body, Config, Request,
     State::{self, Alive, Failed, Left, Suspect},
@@ -289,15 +290,25 @@ fn members_that_have_declared_each_other_failed_meet_again() {
 fn settings_that_cannot_work_are_refused() {
     let usual = Config::new(3);
     assert_eq!(usual.validate(), Ok(()));
-    for (config, reason) in [
-        (Config { period: Duration::from_millis(149), ..usual.clone() }, "shorter than three round trips"),
-        (Config { round_trip: Duration::MAX, ..usual.clone() }, "shorter than three round trips"),
-        (Config { period: Duration::MAX, ..usual.clone() }, "at most 1h"),
-        (Config { addresses: u32::MAX, ..usual.clone() }, "between 1 and 65536"),
-        (Config { founders: 0, ..usual.clone() }, "between 1 and 3"),
-        (Config { lambda: 0, ..usual.clone() }, "no update is passed on"),
-        (Config { reconnect_every: 0, ..usual }, "never heals"),
+    let mut messages = Vec::new();
+    for config in [
+        Config { period: Duration::from_millis(149), ..usual.clone() },
+        Config { round_trip: Duration::MAX, ..usual.clone() },
+        Config { period: Duration::MAX, ..usual.clone() },
+        Config { addresses: u32::MAX, ..usual.clone() },
+        Config { founders: 0, ..usual.clone() },
+        Config { lambda: 0, ..usual.clone() },
+        Config { reconnect_every: 0, ..usual },
     ] {
-        assert!(config.validate().is_err_and(|why| why.contains(reason)), "{reason}");
+        messages.push(config.validate().unwrap_err().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    a period of 149ms is shorter than three round trips of 50ms: a ping takes one, and an indirect ping two more. Raise period, or lower round_trip
+    a period of 200ms is shorter than three round trips of 18446744073709551615.999999999s: a ping takes one, and an indirect ping two more. Raise period, or lower round_trip
+    round_trip must be at least 1ms, and period at most 1h
+    addresses is 4294967295, but must be between 1 and 65536
+    founders is 0, but must be between 1 and 3: others join through them
+    lambda and updates_per_packet must be at least 1, or no update is passed on
+    reconnect_every must be at least 1, or a partition never heals
+    ");
 }

@@ -1,6 +1,7 @@
 //! Tests which response a violation blames, and how it explains it.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_linearizability::{
     History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, Violation, check,
 };
@@ -60,7 +61,7 @@ fn a_read_is_blamed_for_what_it_lacks() {
     let violation = violation(&lines.join("\n"));
     assert_eq!(violation.stuck, 9, "{violation}");
     assert_eq!(violation.mistake.as_deref(), Some("it lacks 10, which line 1 had appended"));
-    assert!(violation.reason.ends_with(", but it lacks 10, which line 1 had appended"), "{violation}");
+    assert_snapshot!(violation.reason, @"line 10: client 20 [200, 300]: read returned [3, 1, 2, 8, 5, 4, 6, 7], but it lacks 10, which line 1 had appended");
 }
 
 /// Events of process 0, each with its end.
@@ -165,7 +166,7 @@ fn an_answer_before_a_wrong_total_is_named_if_it_is_wrong() {
         r#"{"client":1,"call":0,"return":1,"op":{"f":"transfer","from":0,"to":1,"amount":5},"output":true}"#;
     let stale = violation(&[paid, &read(2, "[10,10]"), &read(4, "[5,10]")].join("\n"));
     assert_eq!(stale.stuck, 1);
-    assert!(stale.reason.ends_with("; later, line 3 sums to 15, not 20"), "{stale}");
+    assert_snapshot!(stale.reason, @"line 2: client 1 [2, 3]: read returned [10, 10], but every valid order of these 2 operations gives [5, 15]; later, line 3 sums to 15, not 20");
 }
 
 /// No even amounts lead to the odd balances of the first read, but only a search finds that out.
@@ -177,10 +178,7 @@ fn it_is_said_if_an_earlier_answer_may_be_wrong() {
     let verdict = check(&history, &Options::default().timeout(Duration::ZERO));
     let Verdict::NotLinearizable(lost) = verdict else { panic!("{verdict:?}") };
     assert_eq!(lost.stuck, 31);
-    assert!(
-        lost.reason.ends_with("; an earlier result may be wrong, too: the search for one was cut short"),
-        "{lost}"
-    );
+    assert_snapshot!(lost.reason, @"line 32: client 30 [20, 21]: read returned [400, 377], but it sums to 777, not 800; an earlier result may be wrong, too: the search for one was cut short");
 }
 
 /// The last call before the wrong read is a read that still has the element, because it overlaps the remove.
@@ -201,5 +199,5 @@ fn a_set_is_explained_by_the_last_changes_of_one_element() {
     ]);
     let kept = crate::violation(&History::new(operations).unwrap()).unwrap();
     assert!(kept.stuck == 303 && kept.counterexample == [300, 301, 303], "{kept:?}");
-    assert!(kept.reason.contains("it has 3"), "{kept}");
+    assert_snapshot!(kept.reason, @"line 304: client 1 [1006, 1007]: read returned [3], but no valid order of these 3 operations gives that result: it has 3, which is not in the set then");
 }

@@ -1,7 +1,8 @@
 //! A field that may change the verdict is checked, or the file is refused with its name.
+use insta::assert_snapshot;
 use synod_linearizability::{History, ReadOptions, transactions::TransactionHistory};
 
-use crate::{event_pair, expect};
+use crate::{event_pair, expect, refused};
 
 /// A table of one client on the key `x`. Rows are separated by `;`, and have the operation and then these columns.
 #[track_caller]
@@ -169,11 +170,11 @@ fn each_member_of_an_event_is_judged_or_refused() {
         ["these members of events were ignored: node"]
     );
     let keyed = TransactionHistory::read(&events(&[("txn", "[[:w :x 1]]", ":value [[:w :x 1]], :key 5")]));
-    assert!(keyed.expect_err("it has a key").to_string().starts_with("line 2: the `key` 5 of a transaction"));
+    assert_snapshot!(keyed.expect_err("it has a key"), @"line 2: the `key` 5 of a transaction is not understood; write it before its operations, as in [key [[:r :x nil]]], or remove it; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     let rows = "client,type,op,value,output\n1,invoke,write,1,\n1,ok,write,1,\n1,invoke,write,2,\n1,ok,write,2,1\n1,invoke,read,,\n";
     expect(&format!("{rows}1,ok,read,,2"), "✓");
     expect(&format!("{rows}1,ok,read,,1"), "✗");
-    expect("client,type,op,value,ttl\n1,invoke,write,1,30\n", "line 2: `ttl` of this `write` is 30");
+    assert_snapshot!(refused("client,type,op,value,ttl\n1,invoke,write,1,30\n"), @"line 2: `ttl` of this `write` is 30, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
 }
 
 #[test]
@@ -181,13 +182,13 @@ fn an_error_may_have_several_lines_and_a_damaged_event_is_none_of_them() {
     let start = "0\t:invoke\t:write\t3\n0\t:info\t:write\t3\tThe answer was:\n\n{:type :ok}\nand not :ok as it should be\n";
     expect(&format!("{start}1\t:invoke\t:read\tnil\n1\t:ok\t:read\t3\n"), "✓");
     expect(&format!("{start}1\t:invoke\t:read\tnil\n1\t:ok\t:read\t4\n"), "✗");
-    expect(&format!("{start}1\t:invok\t:read\tnil\n"), "line 6: `1\t:invok\t:read\tnil` is not an event");
-    expect("0\t:invoke\t:write\t3\nsomething\n", "line 2: `something` is not an event");
+    assert_snapshot!(refused(&format!("{start}1\t:invok\t:read\tnil\n")), @"line 6: `1	:invok	:read	nil` is not an event; expected PROCESS :invoke :f VALUE; correct it, or name the format that it is in");
+    assert_snapshot!(refused("0\t:invoke\t:write\t3\nsomething\n"), @"line 2: `something` is not an event; expected PROCESS :invoke :f VALUE; correct it, or name the format that it is in");
     expect(
         "INFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO jepsen.util - 0\t:okay\t:read\t1\n",
         "is not an event",
     );
-    expect("0 :invoke :write \"x\" 3\n", "line 1: `3` follows the value of this event");
+    assert_snapshot!(refused("0 :invoke :write \"x\" 3\n"), @r#"line 1: `3` follows the value of this event, which has one; write a key and a value as a pair, such as ["k" 1]"#);
 }
 
 #[test]
@@ -226,7 +227,7 @@ fn a_member_beside_the_value_of_a_read_does_not_replace_it() {
     for rest in [":value 1 :found true", ":value 1 :response {:status 200}", ":value nil :result 1"] {
         expect(&format!("{write}{}", read(rest)), "✓");
     }
-    expect(&format!("{write}{}", read(":value 7 :result 1")), "`result` of this `read` is 1");
+    assert_snapshot!(refused(&format!("{write}{}", read(":value 7 :result 1"))), @"line 4: `result` of this `read` is 1, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Logs of stores as people have them: their names for operations, latencies in place of ends, and lines of other kinds.
 use std::time::{Duration, Instant};
 
+use insta::assert_snapshot;
 use serde_json::Value;
 use synod_linearizability::{DataType, Options, Verdict, Why, check};
 
@@ -63,15 +64,8 @@ fn an_unknown_operation_is_quoted_with_all_that_are_known() {
 
 #[test]
 fn all_missing_columns_are_named_at_once() {
-    check_refusal(
-        "who,what,begin,result\n1,read,0,1\n",
-        "line 1: `who,what,begin,result` has none of the columns `client` (or `process`), `op` (or `f`), \
-         `end` (or `return`, or `latency_ms`); a table of operations has",
-    );
-    check_refusal(
-        r#"{"op":"read","value":1}"#,
-        "line 1: `{\"op\":\"read\",\"value\":1}` has none of the columns `client` (or `process`), `start` (or ",
-    );
+    assert_snapshot!(refused("who,what,begin,result\n1,read,0,1\n"), @"line 1: `who,what,begin,result` has none of the columns `client` (or `process`), `op` (or `f`), `end` (or `return`, or `latency_ms`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in");
+    assert_snapshot!(refused(r#"{"op":"read","value":1}"#), @r#"line 1: `{"op":"read","value":1}` has none of the columns `client` (or `process`), `start` (or `call`), `end` (or `return`, or `latency_ms`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in"#);
 }
 
 /// Returns a put that takes ten milliseconds, and a get that misses it and begins this many later.
@@ -137,10 +131,7 @@ fn a_rounded_latency_accuses_nobody() {
     let history = read("client,op,value,start_ms,latency_ms\na,write,1,100,10\na,write,2,110,10\n");
     assert_eq!(history.describe(0), "client a: write(1) → null [100, 110]");
     assert_eq!(history.describe(1), "client a: write(2) → null [110, 122]");
-    check_refusal(
-        "client,op,value,start_ms,latency_ms\na,write,1,100,10\na,write,2,105,10\n",
-        "line 3: client a calls at 105 while its operation of line 2 is open until 110; ",
-    );
+    assert_snapshot!(refused("client,op,value,start_ms,latency_ms\na,write,1,100,10\na,write,2,105,10\n"), @"line 3: client a calls at 105 while its operation of line 2 is open until 110; a client has one operation at a time: give concurrent operations different client ids");
     let dated = read("client,op,value,start,latency_us\na,write,1,2024-02-29T23:59:59.999999Z,10.5\n");
     assert!(dated.describe(0).ends_with("2024-03-01T00:00:00.0000106Z]"), "{}", dated.describe(0));
 }
@@ -219,7 +210,7 @@ fn lines_that_may_be_operations_are_refused() {
             "{error}"
         );
     }
-    check_refusal(&format!("the test begins\n{whole}"), "line 1: `the test begins` is not JSON; leave out ");
+    assert_snapshot!(refused(&format!("the test begins\n{whole}")), @"line 1: `the test begins` is not JSON; leave out lines that are not operations, for example with `grep '^{'`");
 }
 
 /// Returns the times on the page of a history, and the number of its first call.
@@ -272,13 +263,7 @@ fn coarse_time_stamps_are_remarked_upon() {
     let coarse = rounds(10, |round, _| format!("{}", 1_714_564_800 + round));
     let fine = rounds(10, |round, client| format!("{}.{client:06}", 1_714_564_800 + round));
     let decided = remark(&coarse, &Options::default()).expect("a remark");
-    assert!(
-        decided.starts_with("40 of 40 operations begin and end at a time stamp that others have, too"),
-        "{decided}"
-    );
-    assert!(decided.ends_with(
-        "that may hide a violation; log microseconds or nanoseconds, not whole seconds or milliseconds"
-    ));
+    assert_snapshot!(decided, @"40 of 40 operations begin and end at a time stamp that others have, too, and so count as concurrent: that may hide a violation; log microseconds or nanoseconds, not whole seconds or milliseconds");
     assert_eq!(remark(&fine, &Options::default()), None);
 
     let undecided = |text: &str| {
@@ -286,7 +271,7 @@ fn coarse_time_stamps_are_remarked_upon() {
         read(text).remark_on_times(&Verdict::Unknown { why, prefix: Vec::new() })
     };
     let remark = undecided(&coarse).expect("a remark");
-    assert!(remark.contains("that is likely why nothing was decided; log microseconds"), "{remark}");
+    assert_snapshot!(remark, @"40 of 40 operations begin at a time stamp at which others end, so their order is unknown: that is likely why nothing was decided; log microseconds or nanoseconds, not whole seconds or milliseconds");
     // The order of operations on different keys does not matter.
     let row = |(number, row): (usize, &str)| row.replace(",x,", &format!(",k{number},")) + "\n";
     assert_eq!(undecided(&coarse.lines().enumerate().map(row).collect::<String>()), None);

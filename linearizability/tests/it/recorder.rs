@@ -1,6 +1,7 @@
 //! The recorder keeps the real order of calls from many threads, and never passes what it has not checked.
 use std::{sync::Mutex, thread};
 
+use insta::assert_snapshot;
 use synod_linearizability::{Model, Op, Options, Output, Recorder};
 
 /// Issues consecutive numbers from 0.
@@ -41,10 +42,13 @@ fn a_refused_write_has_no_effect_and_no_answer_is_no_verdict() {
     let recorder = Recorder::default();
     let explanation = || recorder.check(&Options::default()).unwrap_err().explanation;
     drop(recorder.call(Op::Write(1.into())));
-    assert!(explanation().starts_with("not checked"));
+    assert_snapshot!(explanation(), @"not checked: no call has an answer; record each answer with `returned`");
     recorder.call(Op::Write(2.into())).refused();
     recorder.call(Op::Read).returned(Output::Value(2.into()));
-    assert!(explanation().starts_with("not linearizable: operation 2: client 2 [3, 4]: read returned 2"));
+    assert_snapshot!(explanation(), @"
+    not linearizable: operation 2: client 2 [3, 4]: read returned 2, but no operation called by then explains that result
+      operation 2: read → 2 [3, 4]
+    ");
     drop(recorder.call(Op::Get));
     assert_eq!(explanation(), "not checked: `get` needs a key: use `call_on`");
 }

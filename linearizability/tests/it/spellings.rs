@@ -1,4 +1,5 @@
 //! Tests the different spellings of null, a number, a swap, an increment, a client, an account.
+use insta::assert_snapshot;
 use synod_linearizability::{DataType, History, Options, Output, ReadOptions, Verdict, check};
 
 use crate::{event_pair, read, refused, table};
@@ -124,9 +125,9 @@ fn a_swap_is_written_in_many_ways() {
 #[test]
 fn a_swap_in_doubt_is_refused() {
     let error = refused(&events(&[("write", "1", "1"), ("read", "nil", "1"), ("cas", "[0 1 2]", "[0 1 2]")]));
-    assert!(error.starts_with("line 5: `cas` has the value [0 1 2], and a swap has two: "), "{error}");
+    assert_snapshot!(error, @r#"line 5: `cas` has the value [0 1 2], and a swap has two: the expected value and the new one; write [1 2], or with a key ["k" [1 2]] here and ["k" nil] for a read"#);
     let error = refused(&table("1,cas,x,5,1,2"));
-    assert!(error.starts_with("line 2: `cas` has the value `5`, and a swap has two: write them "), "{error}");
+    assert_snapshot!(error, @"line 2: `cas` has the value `5`, and a swap has two: write them into the columns `from` and `to`, or as `1 -> 2`");
 }
 
 #[test]

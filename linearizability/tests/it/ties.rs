@@ -1,4 +1,5 @@
 //! Coarse clocks: a client's next call may have the time of its last response, and still comes after it.
+use insta::assert_snapshot;
 use synod_linearizability::{
     DataType, History, Op, Operation, Options, OrderError, Output, Verdict, check,
     generate::{Random, Workload, operations, unique_operations},
@@ -74,7 +75,7 @@ fn what_a_violation_says_has_the_times_of_the_file() {
     let history = [write(2, (3, 4), 7), write(1, (1000, 1005), 1), read(1, (1005, 1006), seen(7))];
     let history = History::new(history).expect("well formed");
     let Verdict::NotLinearizable(violation) = check(&history, &Options::default()) else { panic!() };
-    assert!(violation.reason.contains("client 1 [1005, 1006]: read returned 7"), "{violation}");
+    assert_snapshot!(violation.reason, @"line 3: client 1 [1005, 1006]: read returned 7, but every valid order of these 3 operations gives 1");
 }
 
 #[test]

@@ -1,4 +1,5 @@
 //! Tests the wording of violations, and the forms of users' histories.
+use insta::assert_snapshot;
 use synod_linearizability::{DataType, Format};
 
 use crate::{read, refused, refuted};
@@ -9,14 +10,14 @@ fn clients_have_the_names_of_the_file() {
         r#"{"client":"c1","call":0,"return":1,"op":{"f":"write","value":3},"output":null}
 {"client":"c7","call":2,"return":3,"op":{"f":"read"},"output":null}"#,
     );
-    assert!(refuted(&history).reason.contains("line 2: client c7 [2, 3]: read returned null"));
+    assert_snapshot!(refuted(&history).reason, @"line 2: client c7 [2, 3]: read returned null, but every valid order of these 2 operations gives 3");
     // A process that continues after a crash is a new client with the old name.
     let history = read(
         "{:process 5 :type :invoke :f :write :value 1}\n{:process 5 :type :info :f :write :value 1}\n\
          {:process 5 :type :invoke :f :read}\n{:process 5 :type :ok :f :read :value 2}",
     );
     assert_ne!(history.operation(1).client, 5);
-    assert!(refuted(&history).reason.contains("client 5 [3, 4]: read returned 2"));
+    assert_snapshot!(refuted(&history).reason, @"line 3: client 5 [3, 4]: read returned 2, but no operation called by then explains that result");
 }
 
 #[test]
@@ -29,8 +30,7 @@ fn accounts_have_the_names_of_the_file() {
     );
     assert_eq!(history.describe(1), "client 0: transfer(ann, bob, 4) → null [3, 4]");
     let reason = refuted(&history).reason;
-    assert!(reason.contains("read returned {ann: 10, bob: 0}"), "{reason}");
-    assert!(reason.contains("operations gives {ann: 6, bob: 4}"), "{reason}");
+    assert_snapshot!(reason, @"line 5: client 0 [5, 6]: read returned {ann: 10, bob: 0}, but every valid order of these 2 operations gives {ann: 6, bob: 4}");
 }
 
 /// The read of 7 is open when a stale value is read. It has nothing to do with that, and 7 was written later.
@@ -79,7 +79,7 @@ fn a_drain_takes_what_it_says() {
     assert!(!crate::is_linearizable(&drained("[1 1]")));
     assert!(!crate::is_linearizable(&drained("[1 2]")), "a drain leaves the queue empty");
     let crashed = "{:process 1 :type :invoke :f :drain}\n{:process 1 :type :info :f :drain}";
-    assert!(refused(crashed).contains("line 1: this `drain` did not end"), "{}", refused(crashed));
+    assert_snapshot!(refused(crashed), @"line 1: this `drain` did not end, and may have taken any number of values; record each `dequeue`, or if its status means success, define that with `synod lin --outcome`; correct it, or name the format that it is in");
 }
 
 #[test]
@@ -92,16 +92,9 @@ fn a_table_is_read_by_its_header() {
     assert_eq!(history.describe(2), "client c,3: get of \"x\" → ? [0.6, ∞)");
     assert_eq!(refuted(&history).stuck, 1);
     let swaps = "process;f;from;to;call;return;result\r\n1;cas;1;2;0;5;false\r\n1;write;;;6;7;ok\r\n";
-    assert!(
-        refused(swaps).starts_with("line 3: `write` needs a value in the column `value`"),
-        "{}",
-        refused(swaps)
-    );
+    assert_snapshot!(refused(swaps), @"line 3: `write` needs a value in the column `value`");
     let without = refused("who,what,begin,end\n1,read,0,1\n");
-    assert!(
-        without.contains("has none of the columns `client` (or `process`), `op` (or `f`); a"),
-        "{without}"
-    );
+    assert_snapshot!(without, @"line 1: `who,what,begin,end` has none of the columns `client` (or `process`), `op` (or `f`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in");
 }
 
 /// Programs write rows as JSON. A client that got no response continues under its name.
@@ -124,7 +117,7 @@ fn the_rows_of_a_table_may_be_objects() {
     assert_eq!(history.describe(3), "client 0: cas(1, 4) → true [5, 6]");
     assert!(crate::is_linearizable(&history));
     let without = refused(r#"[{"op":"read","start":0,"end":1}]"#);
-    assert!(without.contains("has no column `client` or `process`; "), "{without}");
+    assert_snapshot!(without, @r#"line 1: `{"op":"read","start":0,"end":1}` has no column `client` or `process`; a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in"#);
 }
 
 #[test]
@@ -157,9 +150,7 @@ fn porcupine_need_not_say_who_did_what_nor_when_it_ended() {
     assert_eq!((history.data_type(), history.line(2)), (DataType::KeyValue, 4));
     assert!(crate::is_linearizable(&history));
     assert!(!crate::is_linearizable(&events(r#"{"Value":""}"#)));
-    assert!(
-        refused(&event(true, "{}", 7)).contains("the operation with the `Id` 7 returns, but was not called")
-    );
+    assert_snapshot!(refused(&event(true, "{}", 7)), @"line 1: the operation with the `Id` 7 returns, but was not called; correct it, or name the format that it is in");
 }
 
 #[test]

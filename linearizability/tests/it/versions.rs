@@ -1,4 +1,5 @@
 //! Keys with versions, and writes that answer the old value.
+use insta::assert_snapshot;
 use proptest::prelude::*;
 use synod_linearizability::{
     Consistency, DataType, History, HistoryBuilder, Op, Operation, Options, Output, ReadOptions, Value,
@@ -8,7 +9,7 @@ use synod_linearizability::{
 use crate::{
     expect,
     fields::{events, porcupine},
-    is_linearizable, read,
+    is_linearizable, read, refused,
 };
 
 #[test]
@@ -45,7 +46,7 @@ fn the_put_of_the_labs_has_a_version() {
     check(&[put("a", 0, "ErrMaybe"), put("b", 0, "ErrMaybe"), get("a", 1, "OK")], "✓");
     check(&[put("a", 0, "ErrMaybe"), put("b", 0, "ErrMaybe"), get("b", 1, "OK")], "✗");
     check(&[put("a", 0, "ErrWrongLeader"), get("", 0, "ErrNoKey")], "✓");
-    expect(&porcupine(&[("'Op':'put','Value':'a','Version':3", "")]), "`Version` of this `put` is 3");
+    assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','Version':3", "")])), @"line 1: `Version` of this `put` is 3, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it");
 }
 
 #[test]

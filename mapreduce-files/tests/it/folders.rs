@@ -7,9 +7,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use insta::assert_snapshot;
 use synod_mapreduce::Phase;
 use synod_mapreduce_files::{Options, jobs::WordCount, run};
-use synod_tests_child::Program;
+use synod_tests_child::{Program, redacted};
 
 use crate::support::{Folder, WORKER, options, parts, run_job};
 
@@ -90,7 +91,7 @@ fn a_job_may_follow_one_that_was_killed() {
         thread::yield_now();
     }
     let error = run_job(&WordCount, &options).expect_err("there is a job already").to_string();
-    assert!(error.contains("another job writes its output there"), "{error}");
+    assert_snapshot!(redacted(&error), @"[dir]/out: another job writes its output there");
     // Dropping the child kills it.
     drop(job);
     // As if it had been killed while its parts got their names.
@@ -102,5 +103,6 @@ fn a_job_may_follow_one_that_was_killed() {
     fs::create_dir(options.out.join(".tasks")).expect("it can be made");
     folder.write("out/part-list.txt", "mine");
     let error = run_job(&WordCount, &options).expect_err("it is mine").to_string();
-    assert!(error.contains("is not empty") && options.out.join("part-00000").exists(), "{error}");
+    assert!(options.out.join("part-00000").exists(), "{error}");
+    assert_snapshot!(redacted(&error), @"[dir]/out: the folder for the output is not empty");
 }

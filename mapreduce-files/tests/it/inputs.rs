@@ -6,6 +6,7 @@ use std::{
 };
 
 use flate2::{Compression, write::GzEncoder};
+use insta::assert_snapshot;
 use ruzstd::encoding::{CompressionLevel, compress_to_vec};
 use synod_mapreduce_files::{
     Options,
@@ -98,5 +99,5 @@ fn standard_input_is_read() {
     }
     let twice = Options { inputs: vec!["-".into(), "-".into()], ..folder.options("file") };
     let error = run_job(&WordCount, &twice).expect_err("there is one");
-    assert!(error.to_string().contains("only once"), "{error}");
+    assert_snapshot!(error, @"standard input can be read only once");
 }

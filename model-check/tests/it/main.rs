@@ -7,6 +7,7 @@ mod toys;
 use std::time::Duration;
 
 #[cfg(feature = "stateright")]
+use insta::assert_snapshot;
 use synod_model_check::Symmetry;
 use synod_model_check::{
     ASSERTION, Action, Budget, CheckError, Checked, Cluster, Cursors, Engine, Limits, Moment, Opening,
@@ -16,6 +17,7 @@ use synod_protocol::{
     Node, NodeId, Violation,
     liars::{Change, Liars, Mutation},
 };
+use synod_tests_child::redacted;
 use toys::{ARRIVED, Ask, Counter, FELL_BACK, Handover, Hasty, Highest, Leaders, ONE_LEADER, Voter};
 
 fn explored<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Checked<N> {
@@ -327,7 +329,7 @@ fn an_assertion_of_the_node_is_a_violation() {
     let checked = explored(Cluster::<_, ()>::new(counter(&[Ask::Panic], "requests=1"), None), Engine::Bfs);
     assert_eq!(property(&checked), ASSERTION);
     let story = checked.counterexample.expect("it is violated").violation.story;
-    assert!(story.contains("Counting: no more numbers") && story.contains("toys.rs:"), "{story}");
+    assert_snapshot!(redacted(&story), @"n1, handling the request Panic (call 1 of c1): Counting: no more numbers (model-check/tests/it/toys.rs:[line])");
 }
 
 #[test]

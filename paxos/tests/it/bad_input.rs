@@ -2,6 +2,7 @@
 //! test are not repeated here.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use insta::assert_snapshot;
 use proptest::prelude::*;
 use synod_kv::Store;
 use synod_paxos::{
@@ -141,18 +142,23 @@ fn votes_outside_of_the_log_are_nonsense() {
 fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     let quorums = |phase_1, phase_2| QuorumSizes { phase_1, phase_2 };
     let one = single::Config::new((1..=4).map(n));
-    for (config, why) in [
-        (single::Config { quorums: quorums(2, 2), ..one.clone() }, "need not share a member"),
-        (single::Config { quorums: quorums(0, 4), ..one.clone() }, "empty, or larger"),
-        (single::Config { members: vec![], ..one.clone() }, "at least one member"),
-        (single::Config { members: vec![n(1), n(1)], ..one.clone() }, "listed twice"),
-        (
-            single::Config { members: vec![n(2), n(3)], quorums: quorums(2, 2), ..one.clone() },
-            "must be a member",
-        ),
+    let mut messages = Vec::new();
+    for config in [
+        single::Config { quorums: quorums(2, 2), ..one.clone() },
+        single::Config { quorums: quorums(0, 4), ..one.clone() },
+        single::Config { members: vec![], ..one.clone() },
+        single::Config { members: vec![n(1), n(1)], ..one.clone() },
+        single::Config { members: vec![n(2), n(3)], quorums: quorums(2, 2), ..one.clone() },
     ] {
-        assert!(why_not::<Paxos<u32>>(&config).contains(why), "{why}");
+        messages.push(why_not::<Paxos<u32>>(&config).to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    a phase-1 and a phase-2 quorum intersect: a phase-1 quorum of 2 and a phase-2 quorum of 2 among 4 need not share a member, and then two values could be chosen: their sizes must add up to more than 4
+    a phase-1 and a phase-2 quorum intersect: a quorum of 0 is empty, or larger than the cluster
+    a phase-1 and a phase-2 quorum intersect: a cluster needs at least one member
+    a phase-1 and a phase-2 quorum intersect: a member is listed twice: each has one vote
+    n1 must be a member of its own cluster
+    ");
     let many = multi::Config::new((1..=4).map(n));
     let with_quorums =
         |phase_1, phase_2| multi::Config { quorums: quorums(phase_1, phase_2), ..many.clone() };

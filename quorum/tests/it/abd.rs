@@ -1,4 +1,5 @@
 //! The atomic register.
+use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Message as _, NodeId,
     by_hand::{self, Envelope},
@@ -158,19 +159,25 @@ fn a_read_quorum_of_one_is_enough_if_all_must_store() {
 #[test]
 fn settings_that_are_not_safe_are_refused() {
     let twice = vec![NodeId(1), NodeId(1), NodeId(2)];
-    for (config, why) in [
-        (
-            Config { read_quorum: 2, write_quorum: 2, ..config(4) },
-            "need not intersect: together they must be more than 4",
-        ),
-        (Config { read_quorum: 0, ..config(3) }, "read_quorum is 0: use 1 to 3"),
-        (Config { write_quorum: usize::MAX, ..config(3) }, "use 1 to 3"),
-        (Config { members: twice, ..config(3) }, "each once"),
-        (Config { retry: Default::default(), ..config(3) }, "retry is"),
-        (config(0), "at least one server"),
+    let mut messages = Vec::new();
+    for config in [
+        Config { read_quorum: 2, write_quorum: 2, ..config(4) },
+        Config { read_quorum: 0, ..config(3) },
+        Config { write_quorum: usize::MAX, ..config(3) },
+        Config { members: twice, ..config(3) },
+        Config { retry: Default::default(), ..config(3) },
+        config(0),
     ] {
-        assert!(config.validate().is_err_and(|error| error.contains(why)), "{why}");
+        messages.push(config.validate().unwrap_err().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    a read quorum of 2 and a write quorum of 2 need not intersect: together they must be more than 4
+    read_quorum is 0: use 1 to 3
+    write_quorum is 18446744073709551615: use 1 to 3
+    members must name at least one server, and each once
+    retry is 0ns..0ns: it must begin above 0 and not end before that, as in 50ms..100ms
+    members must name at least one server, and each once
+    ");
 }
 
 /// No later call is needed to show the mistake.

@@ -1,4 +1,5 @@
 //! Dynamo. The sections are those of DeCandia et al. 2007.
+use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Message as _, NodeId, Nodes, Observer, StepKind, by_hand,
 };
@@ -347,19 +348,31 @@ fn a_context_that_no_get_of_the_key_gave_is_refused() {
 
 #[test]
 fn settings_that_make_no_sense_are_refused_and_quorums_need_not_meet() {
-    for (config, why) in [
-        (config(0), "members: there is no server"),
-        (Config::new([NodeId(1), NodeId(1)]), "members: the server at index 1 was named before"),
-        (Config::new([NodeId(1 << 16)]), "below 65536"),
-        (Config { points: 0, ..config(3) }, "points: a server has no point"),
-        (Config { replicas: 4, ..config(3) }, "replicas is 4: use 1 to 3"),
-        (Config { read_quorum: 4, ..config(5) }, "read_quorum is 4: use 1 to 3"),
-        (Config { write_quorum: 0, ..config(5) }, "write_quorum is 0"),
-        (Config { tree_levels: 11, ..config(3) }, "tree_levels is 11: use 1 to 10"),
-        (Config { patience: Default::default(), ..config(3) }, "patience is"),
+    let mut messages = Vec::new();
+    for config in [
+        config(0),
+        Config::new([NodeId(1), NodeId(1)]),
+        Config::new([NodeId(1 << 16)]),
+        Config { points: 0, ..config(3) },
+        Config { replicas: 4, ..config(3) },
+        Config { read_quorum: 4, ..config(5) },
+        Config { write_quorum: 0, ..config(5) },
+        Config { tree_levels: 11, ..config(3) },
+        Config { patience: Default::default(), ..config(3) },
     ] {
-        assert!(config.validate().is_err_and(|error| error.contains(why)), "{why}");
+        messages.push(config.validate().unwrap_err().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    members: there is no server: name at least one
+    members: the server at index 1 was named before: name it once, with a greater weight
+    members has n65536: number the servers below 65536
+    points: a server has no point on the ring: give each 1 or more
+    replicas is 4: use 1 to 3
+    read_quorum is 4: use 1 to 3
+    write_quorum is 0: use 1 to 3
+    tree_levels is 11: use 1 to 10
+    patience is 0ns..0ns: it must begin above 0 and not end before that, as in 50ms..100ms
+    ");
     let apart = Config { read_quorum: 1, ..config(3) };
     assert_eq!(apart.validate(), Ok(()));
     let fresh =

@@ -4,6 +4,7 @@ use std::{
     sync::Arc,
 };
 
+use insta::assert_snapshot;
 use proptest::{collection::vec, prelude::*, sample::select};
 use synod_kv::Command;
 use synod_protocol::{
@@ -165,7 +166,7 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     };
     good.validate().expect("the paper's timeouts");
     boot(1, &good);
-    assert!(says_why(|| boot(9, &good)).is_some_and(|said| said.contains("must be a member")));
+    assert_snapshot!(says_why(|| boot(9, &good)).unwrap(), @"n9 must be a member of its own cluster, or a spare");
     let timeout = &good.election_timeout;
     for (config, why) in [
         (Config { members: vec![], ..good.clone() }, "at least one member"),

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
+use insta::assert_snapshot;
 use prost::Message;
 use synod_runtime::{
     certs,
@@ -15,6 +16,7 @@ use synod_runtime::{
     },
 };
 use synod_runtime_log::codec;
+use synod_tests_child::redacted;
 use tokio_stream::StreamExt;
 use tonic::{Code, Request, Status, metadata::MetadataValue, transport::Channel};
 use tonic_types::StatusExt;
@@ -59,7 +61,7 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
     run(async {
         let deliver = |hello, envelopes| deliver(channel(&config, None), hello, envelopes);
         let status = deliver(hello(), vec![envelope(1), envelope(1), envelope(3), envelope(2)]).await;
-        assert!(status.message().starts_with("this is not a message of adder"), "{status}");
+        assert_snapshot!(status.message(), @"this is not a message of adder: no record begins so");
         deliver(hello(), vec![envelope(3), envelope(4)]).await;
         for (hello, envelopes, code) in [
             (hello(), vec![Envelope { from: 1, ..envelope(9) }], Code::PermissionDenied),
@@ -139,12 +141,12 @@ fn with_tls_a_peer_is_who_its_certificate_says() {
     });
     goes_on(&mut client);
     let error = serve(config).expect_err("its own has expired too").to_string();
-    assert!(error.contains("n1.pem: the certificate has expired; `synod certs`"), "{error}");
+    assert_snapshot!(redacted(&error), @"[dir]/n1.pem: the certificate has expired; `synod certs` makes and renews these files");
 
     for ending in ["pem", "key"] {
         let certs = other.certs.as_ref().expect("it has some");
         fs::copy(certs.join(format!("n2.{ending}")), certs.join(format!("n1.{ending}")))
             .expect("it is copied");
     }
-    assert!(serve(other).expect_err("it has n2's").to_string().contains("is not for n1.test.synod"));
+    assert_snapshot!(redacted(&serve(other).expect_err("it has n2's").to_string()), @"[dir]/n1.pem: the certificate is not for n1.test.synod; `synod certs` makes and renews these files");
 }

@@ -5,9 +5,11 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
+use insta::assert_snapshot;
 use serde_json::Value as Json;
 use synod_protocol::{NodeId, Step, Time};
 use synod_runtime::driver::{Life, Machine, Recorder, merge};
+use synod_tests_child::redacted;
 
 use crate::{
     adder::{Adder, booting},
@@ -79,10 +81,7 @@ fn a_torn_last_line_is_left_out_and_a_missing_recording_is_named() {
     fs::write(&first, text.replacen("\"what\"", "\"whet\"", 1)).expect("it is written");
     assert!(merge(&folder, &trace).expect_err("it is damaged").to_string().contains("steps.jsonl, line 2: "));
     fs::remove_file(&first).expect("it is there");
-    assert!(
-        merge(&folder, &trace)
+    assert_snapshot!(redacted(&merge(&folder, &trace)
             .expect_err("it is gone")
-            .to_string()
-            .contains("n1-life-1.steps.jsonl does not have")
-    );
+            .to_string()), @"[dir]/unmerged: a node got a message that n1-life-1.steps.jsonl does not have; record all nodes, and copy their files into one folder");
 }

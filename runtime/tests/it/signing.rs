@@ -1,8 +1,10 @@
 //! Real nodes sign with Ed25519, and accept nothing else.
 use std::{fs, path::Path};
 
+use insta::assert_snapshot;
 use synod_protocol::{Effects, NodeId};
 use synod_runtime::{Config, signing};
+use synod_tests_child::redacted;
 
 use crate::adder::Adder;
 
@@ -29,7 +31,7 @@ fn a_real_signature_binds_its_signer_and_survives_a_second_run_of_certs() {
 
     fs::copy(folder.join("n2.sign.key"), folder.join("n1.sign.key")).unwrap();
     let error = |nodes, id| signing::read(&folder, nodes, NodeId(id)).unwrap_err().to_string();
-    assert!(error(3, 1).contains("does not belong to"));
+    assert_snapshot!(redacted(&error(3, 1)), @"[dir]/n1.sign.key: it does not belong to [dir]/n1.sign.pub; these nodes need signing keys. For a new cluster, name the algorithm in the config and run `synod certs`. That command replaces no key, so restore a lost or damaged one from a copy");
     assert!(error(5, 2).contains("n5.sign.pub") && error(5, 2).contains("synod certs"));
 }
 

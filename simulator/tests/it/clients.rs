@@ -2,6 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_protocol::{Answer, ClientId, Place, Recording, StepKind};
 use synod_simulator::{Client, Config, Fault};
 
@@ -77,10 +78,15 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
     let few = Config { operations: 1, ..config.clone() };
     let clients: Vec<_> = run(few, &mut Recording::default()).calls.iter().map(|it| it.client.0).collect();
     assert!(clients.contains(&3), "the limit on calls has dropped it: {clients:?}");
-    for (call, why) in [("1s n9 x", "the nodes are n1 to"), ("100% n1 x", "comes too late")] {
+    let mut messages = Vec::new();
+    for call in ["1s n9 x", "100% n1 x"] {
         config.set_knob("client.call.1", call).unwrap();
-        assert!(config.check().unwrap_err().to_string().contains(why));
+        messages.push(config.check().unwrap_err().to_string());
     }
+    assert_snapshot!(messages.join("\n"), @r#"
+    the call "x" goes to n9, and the nodes are n1 to n5
+    the call "x" comes too late, because the faults end after 20s; raise --sim-time
+    "#);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
     Caller, ClientId, Durable, Effects, Never, Node, NodeId, Observer, Place, Recording, StepKind,
@@ -15,6 +16,7 @@ use synod_simulator::untimed::{
     play, run_fault_free, with_late_replies,
 };
 use synod_simulator::{Config, Draws, Fault, LivenessGoal, Outcome, Scenario, Simulation, Vocabulary};
+use synod_tests_child::redacted;
 
 use crate::toys::{MS, Watching, heard};
 
@@ -173,7 +175,11 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
     let ordinary = Settings { has_connections: false, ..SOUND };
     let config = short(1).with_faults(&[Fault::Loss]);
     let story = run(config, ordinary, &mut ()).violation.expect("a number is lost").story;
-    assert!(story.contains("numbers arrive in order"), "{story}");
+    assert_snapshot!(redacted(&story), @"
+    assertion `left == right` failed: numbers arrive in order
+      left: 5
+     right: 4; n2 at 0.168s, handling Number(5) from n1 (simulator/tests/it/connections.rs:[line])
+    ");
 
     // The toy would panic before the checker sees the step, so the packets of two recorded deliveries are swapped.
     let mut world = World::new(3, SOUND, Recording::default());
@@ -197,10 +203,7 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
         }
         checker.observe(step, synod_protocol::Nodes::new(&nodes)).err()
     });
-    assert!(
-        breach.as_ref().is_some_and(|breach| breach.property.contains("a connection keeps the order")),
-        "{breach:?}"
-    );
+    assert_snapshot!(breach.as_ref().unwrap().property, @"Contract rule 5: a connection keeps the order until it breaks");
 }
 
 /// Returns the notices of a run in which n1 has this fault from 1 s to 2 s, as `(node, peer, whole seconds)`.
@@ -340,6 +343,6 @@ fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
     drop(monitoring);
     let whole = minimise(&fragile(), list, 100_000).expect("the list fails");
     assert!(cut.is_cut_short && !whole.is_cut_short && cut.tale.actions.len() > whole.tale.actions.len());
-    assert!(cut.tale.violation.story.starts_with("a used connection broke"));
+    assert_snapshot!(redacted(&cut.tale.violation.story), @"a used connection broke; n1 at 0.162s, handling Reconnected from n2 (simulator/tests/it/connections.rs:[line])");
     assert_eq!((cut.tries, calls.get()), (2, 2), "only the first and the last run are made");
 }

@@ -1,6 +1,7 @@
 //! Classes of faults are switched one by one, and leave each other's draws alone.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_protocol::{Place, Step, StepKind, Time};
 use synod_simulator::{Action, Config, Fault, Moment, Scenario};
 
@@ -131,7 +132,7 @@ fn knobs_that_ask_for_too_much_are_refused_by_name() {
     };
     let changes = turned("network.priorities", "4000000000 changes in 1000 every 50us..500us");
     let error = changes.check().expect_err("32 GB").to_string();
-    assert!(error.contains("network.priorities") && error.contains("at most 1000000"), "{error}");
+    assert_snapshot!(error, @"network.priorities (changes) is 4000000000; it may be at most 1000000");
     // Change points may be drawn among any number of deliveries.
     let among = format!("3 changes in {} every 50us..500us", u64::MAX);
     assert_eq!(run(turned("network.priorities", &among), ()).violation, None);

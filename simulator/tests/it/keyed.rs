@@ -1,6 +1,7 @@
 //! Violations that need their times, shrunk to a few deviations.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
     Caller, ClientId, Effect, Effects, Never, Node, NodeId, Nodes, Observer, Step, Time, Violation,
@@ -277,7 +278,7 @@ fn a_stuck_cluster_shrinks_to_the_message_that_it_lost() {
     let Minimised { config, before, .. } = shrunk(&config, Bug::AsksOnce, fails);
     let words = words(&config);
     assert!(before > 100 && words.len() == 1 && config.clients == 1, "{before} to {words:#?}");
-    assert!(words[0].contains("message n") && words[0].ends_with("is lost"), "{words:#?}");
+    assert_snapshot!(words[0], @"the 1st message n1 → n2 is lost");
 }
 
 #[test]

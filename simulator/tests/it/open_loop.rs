@@ -2,6 +2,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_protocol::{Place, StepKind, contract::Checker};
 use synod_simulator::{Config, Fault, Liveness, Outages, Outcome};
 
@@ -66,7 +67,7 @@ fn bad_rates_and_too_many_calls_are_refused() {
     }
     assert_eq!(open("1000", 1_000).check(), Ok(()));
     let error = open("1000 then 2000 at 999s", 1_000).check().expect_err("too many").to_string();
-    assert!(error.ends_with("is 1001000; it may be at most 1000000"), "{error}");
+    assert_snapshot!(error, @"the number of calls, client.rate times the length of the run (safety), is 1001000; it may be at most 1000000");
     let mut config = open("5", 1);
     assert!(config.workload().is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
     config.set_knob("client.rate", "none").expect("it ends the open loop");

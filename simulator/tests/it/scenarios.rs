@@ -1,6 +1,7 @@
 //! Scenarios in Rust and TOML: faults, victims and times are as they say.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_protocol::{Message, NodeId, Nodes, Place, Recording, Step, StepKind, Time, contract::Checker};
 use synod_simulator::{Action, Config, Delay, Fault, Moment, Predicates, Scenario, Shape, Vocabulary, Who};
 
@@ -281,7 +282,7 @@ fn a_run_that_does_not_know_the_predicate_says_so() {
     let scenario = Scenario::new("").when("is_sad", MS(1)..MS(1), [Action::new(Fault::Crash, MS(1)..MS(1))]);
     let simulation = simulation(config(1, scenario), ());
     let violation = simulation.predicates(predicates()).run().violation.expect("a word");
-    assert!(violation.story.contains("\"is_sad\"; valid names: holds_three"), "{violation}");
+    assert_snapshot!(violation.story, @r#"rule 1 waits for "is_sad"; valid names: holds_three"#);
 }
 
 #[test]
@@ -401,5 +402,5 @@ fn knobs_are_set_by_name() {
     }
     let scenario = Scenario::new("a slip").knob("disk.tron", "1");
     let error = Config::new(1).with_scenario(scenario).check().expect_err("no such knob").to_string();
-    assert!(error.contains("did you mean disk.torn?"), "{error}");
+    assert_snapshot!(error, @r#"the scenario has an invalid setting: there is no setting "disk.tron"; did you mean disk.torn?"#);
 }

@@ -2,6 +2,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_protocol::{NodeId, Place, Recording, Step, StepKind};
 use synod_simulator::{
     Action, Config, ConfigError, Fault, Liveness, Moment, Outcome, Scenario, Tolerance, Who,
@@ -147,7 +148,7 @@ fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
         assert_eq!(is_of_links, links.contains(&fault), "{fault}");
     }
     let error = by_rule(Fault::Crash, Who::Node(MASTER)).check().expect_err("it never fails").to_string();
-    assert!(error.starts_with("rule 1 of the scenario targets n5 with crash, and n5 never fails"), "{error}");
+    assert_snapshot!(error, @"rule 1 of the scenario targets n5 with crash, and n5 never fails in this cluster; name another node, or target its links (partition, one-way, flapping, clog, filter)");
     assert_eq!(by_rule(Fault::Crash, Who::Node(NodeId(4))).check(), Ok(()));
 }
 

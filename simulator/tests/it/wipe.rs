@@ -2,6 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
     Answer, Caller, Durable, Effects, Never, Node, NodeId, Nodes, Observer, Place, Recording, Stable, Step,
@@ -257,7 +258,7 @@ fn values_are_lost_if_nodes_do_not_join_or_are_not_waited_for() {
 #[test]
 fn disks_are_taken_only_where_nodes_may_join() {
     let error = Config::new(1).with_faults(&[Fault::Wipe]).check().expect_err("Raft's members are fixed");
-    assert!(error.to_string().starts_with("wipe erases the disk of a node"), "{error}");
+    assert_snapshot!(error, @"wipe erases the disk of a node, and the nodes of this algorithm do not rejoin by themselves; leave it out");
     let scenario = Scenario::new("none").every(
         Duration::from_secs(1)..Duration::from_secs(2),
         [Action::new(Fault::Wipe, Duration::from_secs(1)..Duration::from_secs(2)).who(Who::Any)],

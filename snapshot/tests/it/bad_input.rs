@@ -1,6 +1,7 @@
 //! Settings that make no sense are refused with the reason, and no sequence of inputs makes a node panic.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use proptest::{prelude::*, test_runner::RngSeed};
 use synod_protocol::{
     Caller, ClientId, NodeId,
@@ -18,18 +19,29 @@ use crate::markers::{config, group};
 fn settings_that_make_no_sense_are_refused() {
     let graph = |nodes| stream::Config::new((1..=nodes).map(NodeId));
     let closed = link::Config { window: 0, ..link::Config::default() };
-    for (validated, reason) in [
-        (config(0).validate(), "at least one member"),
-        (Config::new([NodeId(1), NodeId(1)], ()).validate(), "n1 is listed twice"),
-        (Config { link: closed, ..config(2) }.validate(), "link.window"),
-        (graph(0).validate(), "at least 4 members"),
-        (graph(3).validate(), "at least 4 members"),
-        (stream::Config { keys: 0, ..graph(4) }.validate(), "keys"),
-        (stream::Config { interval: Duration::ZERO, ..graph(4) }.validate(), "interval"),
-        (stream::Config { link: closed, ..graph(4) }.validate(), "link.window"),
+    let mut messages = Vec::new();
+    for validated in [
+        config(0).validate(),
+        Config::new([NodeId(1), NodeId(1)], ()).validate(),
+        Config { link: closed, ..config(2) }.validate(),
+        graph(0).validate(),
+        graph(3).validate(),
+        stream::Config { keys: 0, ..graph(4) }.validate(),
+        stream::Config { interval: Duration::ZERO, ..graph(4) }.validate(),
+        stream::Config { link: closed, ..graph(4) }.validate(),
     ] {
-        assert!(validated.as_ref().is_err_and(|why| why.contains(reason)), "{reason}: {validated:?}");
+        messages.push(validated.as_ref().unwrap_err().to_owned());
     }
+    assert_snapshot!(messages.join("\n"), @"
+    there must be at least one member
+    n1 is listed twice
+    link.window must be at least 1
+    there must be at least 4 members: a source, a mapper, a join and a sink
+    there must be at least 4 members: a source, a mapper, a join and a sink
+    keys must be at least 1
+    interval must be above 0
+    link.window must be at least 1
+    ");
     assert_eq!((config(1).validate(), graph(4).validate()), (Ok(()), Ok(())));
 }
 

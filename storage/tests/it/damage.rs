@@ -1,4 +1,5 @@
 //! Damage gives an error with file and offset, and never an older value.
+use insta::assert_snapshot;
 use synod_storage::{Error, Folder, Options, Tree};
 use synod_storage_crash::SimFolder;
 
@@ -123,6 +124,6 @@ fn a_table_in_the_place_of_another_is_noticed() -> Result<(), Error> {
     assert_eq!(old[0], new[0]);
     folder.open("000005.table").and_then(|mut file| file.write(0, &old[..block])).expect("the folder works");
     let error = Tree::open_in(folder, tiny())?.get("a").expect_err("the block is another table's");
-    assert!(error.to_string().contains("000005.table, offset 0: a block is damaged"), "{error}");
+    assert_snapshot!(error, @"simulated/000005.table, offset 0: a block is damaged; restore the folder from a backup");
     Ok(())
 }

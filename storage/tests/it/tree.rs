@@ -1,6 +1,7 @@
 //! The tree's interface, the shapes of its levels, and its refusals.
 use std::{fs, ops::Bound};
 
+use insta::assert_snapshot;
 use synod_storage::{Batch, Compaction, Error, Filters, Folder, Options, Tree};
 use synod_storage_crash::{Fault, Rng};
 
@@ -155,7 +156,7 @@ fn after_a_failed_sync_the_tree_refuses_writes_and_still_reads() -> Outcome {
     tree.put("a", "1")?;
     folder.inject(Fault::IoError, 1, 0);
     let error = tree.sync().expect_err("the sync fails").to_string();
-    assert!(error.ends_with("000001.wal: injected fault"), "{error}");
+    assert_snapshot!(error, @"simulated/000001.wal: injected fault");
     assert!(matches!(
         (tree.sync(), tree.put("b", "2"), tree.work()),
         (Err(Error::Failed), Err(Error::Failed), Err(Error::Failed))

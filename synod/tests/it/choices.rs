@@ -1,6 +1,7 @@
 //! Random choices, with a node whose defect needs one sequence of them: in its boot, twice in a request, and in a message.
 use std::{cell::RefCell, time::Duration};
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
 use synod::{
@@ -176,9 +177,9 @@ fn the_model_checker_tries_every_choice_and_refuses_endless_ones() {
     check_report(&check::<SHOWS>().expect_err("the invariant is violated"));
     check_report(&check::<ASSERTS>().expect_err("the assertion fails"));
     let refusal = check::<REDRAWS>().expect_err("there is no end of choices");
-    assert!(refusal.contains("more than 1024 combinations"), "{refusal}");
+    assert_snapshot!(refusal, @"dice: n2, handling the request () (call 1 of c1), makes random choices with more than 1024 combinations; the checker tries every one: check a smaller cluster, or choose among the candidates instead of drawing until one fits");
     let refusal = check::<HAS_A_CLOCK>().expect_err("its invariant would not be checked");
-    assert!(refusal.contains("cannot check the invariants"), "{refusal}");
+    assert_snapshot!(refusal, @"dice: the model checker cannot check the invariants of runs for nodes with a clock bound (`Node::clock_bound`): test them with a sweep, or write them as a `Watch` and implement `Explored`");
 }
 
 /// Returns the choices of a run, which the contract checker has repeated.

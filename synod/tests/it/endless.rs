@@ -1,11 +1,13 @@
 //! Runs that would go on for ever end as failures that say so.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod::{
     Fault, Simulated, Subject,
     draw::{Overrides, draw},
     testing::Sweep,
 };
+use synod_tests_child::redacted;
 
 use crate::assert_says;
 use crate::toy::{ECHOES, FLOODS, HANGS, SWELLS, TICKS, Toy};
@@ -23,12 +25,12 @@ fn violation<A: Simulated>() -> String {
 #[test]
 #[ignore = "slow"]
 fn endless_messages_timers_and_effects_are_named() {
-    assert_says(&violation::<Toy<ECHOES>>(), &["sends itself one message after the other, 10000 so far"]);
+    assert_snapshot!(violation::<Toy<ECHOES>>(), @"Messages come to an end violated: n5 sends itself one message after the other, 10000 so far, each because of the one before");
     let swells = "has sent itself more than 10000 messages that have not arrived yet";
     assert_says(&violation::<Toy<SWELLS>>(), &[swells]);
-    assert_says(&violation::<Toy<FLOODS>>(), &["one step asks for more than a million effects"]);
+    assert_snapshot!(redacted(&violation::<Toy<FLOODS>>()), @"n1 panicked: one step asks for more than a million effects: does it loop?; n1 at 0.010s, handling Get from c1 (protocol/src/effects.rs:[line])");
     let said = violation::<Toy<TICKS>>();
-    assert!(said.starts_with("Time goes on violated") && said.contains("Tick fires at n1"), "{said}");
+    assert_snapshot!(said, @"Time goes on violated: 100000 events in a row happened at 0.010s, and this one comes next: Tick fires at n1");
 }
 
 /// A step that only computes cannot be counted. The sweep is left alone, and the test says which seed it was, and what came before.

@@ -1,4 +1,5 @@
 //! Tests exhaustive model checks, and the report of an incomplete one.
+use insta::assert_snapshot;
 use synod::{
     Algorithm, Draws, Invariants, Promise, Simulated,
     protocol::*,
@@ -44,10 +45,10 @@ fn what_needs_many_steps_is_found_by_random_walks() {
 fn a_cluster_that_answers_nobody_breaks_no_promise_and_fails() {
     let silent =
         explored::<Toy<MUTE>>("requests=1", vec![vec![Ask::Get]], &crate::test("mute"), Effort::default());
-    assert!(silent.is_err_and(|report| report.contains("no client was ever answered")));
+    assert_snapshot!(silent.unwrap_err(), @"no client was ever answered, so the consistency check tested nothing. The budget is crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0. If a leader must be elected first, allow timers: timers=2");
     let idle =
         explored::<Toy<NONE>>("crashes=1", vec![vec![Ask::Get]], &crate::test("idle"), Effort::default());
-    assert!(idle.is_err_and(|report| report.ends_with("add requests=1")));
+    assert_snapshot!(idle.unwrap_err(), @"the clients have 1 call to make, and the budget has no `requests`, so none would be sent: add requests=1");
 }
 
 /// The register under an invariant of runs, which remembers something.

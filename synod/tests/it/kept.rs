@@ -1,6 +1,7 @@
 //! Failures that were kept: they are tried before the seeds, and one that cannot be read does not let a test pass.
 use std::{fs, path::PathBuf};
 
+use insta::assert_snapshot;
 use synod::testing::{Sweep, Test};
 
 use crate::toy::{NONE, STALE, Toy};
@@ -70,5 +71,5 @@ fn an_unreadable_failure_whose_seed_holds_fails_and_says_what_to_do() {
 #[test]
 fn a_sweep_of_no_seed_tests_nothing() {
     let sweep = Sweep::of::<Toy<NONE>>(crate::test("empty"));
-    assert!(sweep.run(5..5).is_err_and(|report| report.contains("the seed range 5..5 is empty")));
+    assert_snapshot!(sweep.run(5..5).unwrap_err(), @"the seed range 5..5 is empty: nothing would be tested");
 }

@@ -1,6 +1,7 @@
 //! A lock that its owner may take twice: clients whose calls make sense only in their order, and a timer that must not fire early.
 use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod::{
     DataType, Draws, Op, Operation, Output, Promise, Simulated, Subject, Tolerance, diagram::Diagram,
@@ -222,5 +223,5 @@ fn clients_that_ask_in_order_refuse_an_open_loop() {
     config.set_knob("client.rate", "10").expect("it is a rate");
     let subject = Subject::of::<Locks<false, false>>();
     let error = (subject.run)(&config, &(subject.node)(&config)).expect_err("it is refused").to_string();
-    assert!(error.ends_with("leave client.rate out"), "{error}");
+    assert_snapshot!(error, @"the settings of the nodes are invalid: its clients ask in order (ASKS_IN_ORDER), and an open loop may drop a client after any call; leave client.rate out");
 }

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use insta::assert_snapshot;
 use synod::{holds, testing::Sweep};
 use tracing::{Event, Level, Subscriber, field::Field};
 use tracing_subscriber::{
@@ -117,5 +118,5 @@ fn rust_log_prints_the_steps_of_a_test_that_has_no_subscriber() {
     assert!(first.starts_with("DEBUG synod::step: seed=3 run=timed step=0 at=0ns node="), "{first}");
     assert!(steps.lines().count() > 100 && steps.lines().all(|line| line.contains(" seed=3 ")));
     assert_eq!([stderr(None), stderr(Some("info"))], ["", ""]);
-    assert!(stderr(Some("synod=loud")).starts_with("warning: RUST_LOG=synod=loud is ignored: "));
+    assert_snapshot!(stderr(Some("synod=loud")), @r#"warning: RUST_LOG=synod=loud is ignored: error parsing level filter: expected one of "off", "error", "warn", "info", "debug", "trace", or a number 0-5. Give a level, such as `debug`, or targets, such as `synod::step=debug,my_crate=trace`"#);
 }

@@ -1,4 +1,5 @@
 //! Tests that the typed options of sweeps and model checks take effect, and that invalid ones are refused.
+use insta::assert_snapshot;
 use synod::{
     explore::{self, Engine, Explored, Options},
     prelude::*,
@@ -123,5 +124,5 @@ fn a_promise_counts_as_checked_only_if_a_call_is_answered() {
     };
     assert_eq!(after(vec![Opening::Call(0, NodeId(1))]), None);
     let note = after(vec![Opening::Call(0, NodeId(1)), Opening::Lose(NodeId(2))]);
-    assert!(note.is_some_and(|it| it.contains("not checked: Linearizability")));
+    assert_snapshot!(note.unwrap(), @"cargo test options::a_promise_counts_as_checked_only_if_a_call_is_answered: not checked: Linearizability: no call is ever answered");
 }

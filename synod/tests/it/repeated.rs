@@ -1,6 +1,7 @@
 //! An algorithm that is not deterministic is found out by its first seed.
 use std::{path::Path, sync::atomic::AtomicBool};
 
+use insta::assert_snapshot;
 use synod::{
     Subject, holds,
     sweep::{self, Options, Report, plan::Seeds},
@@ -28,5 +29,5 @@ fn it_is_a_violation_like_others() {
     crate::assert_says(&report.lines[0], &["synod doctor --determinism --algorithm toy-unordered"]);
     let again =
         holds::<Toy<UNORDERED>>(&report.counterexample().text(&subject)).expect_err("it differs for ever");
-    assert!(again.to_string().starts_with("Determinism violated"), "{again}");
+    assert_snapshot!(again, @"Determinism violated: the same seed gives a different run each time; `synod doctor --determinism --algorithm toy-unordered` shows where. Look for random numbers, clocks and hash maps, also inside the libraries that a node uses");
 }

@@ -1,6 +1,7 @@
 //! What a sweep reports about a node with links like TCP that panics in two places, one often and one rarely.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod::{
     Draws, Fault, Simulated,
@@ -120,5 +121,5 @@ fn the_limit_of_shrinking_is_named_and_keeps_the_verdict() {
 #[test]
 fn the_model_checker_refuses_connections() {
     let found = explored::<Pinger>("requests=1", vec![vec![()]], &crate::test("refused"), Effort::default());
-    assert_says(&found.expect_err("it has no connections"), &["links like TCP", "test it with a sweep"]);
+    assert_snapshot!(found.expect_err("it has no connections"), @"pinger: this algorithm asks for links like TCP (`Node::reconnected`), and the model checker has only links that lose and reorder: test it with a sweep");
 }

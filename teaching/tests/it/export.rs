@@ -1,6 +1,7 @@
 //! These tests check the files of an exported repository. `grading` builds one.
 use std::{collections::BTreeMap, fs, path::Path};
 
+use insta::assert_snapshot;
 use synod_teaching::Checkout;
 
 use crate::{folder, lab};
@@ -46,7 +47,7 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
     }
     let hint = &checkout.lab("paxos").unwrap().parts[0].hints[0];
     assert!(has(&with_hints, hint) && !has(&plain, hint) && !plain["paxos/README.md"].contains("lab hint"));
-    assert!(lab(&here.join("a/open-raft"), "hint").2.contains("this course gives no hints"));
+    assert_snapshot!(lab(&here.join("a/open-raft"), "hint").2, @"error: this course gives no hints");
 
     assert!(
         plain["weeks/09-paxos.md"].contains("](../paxos/README.md)") && !has(&plain, "](../playground.md")

@@ -1,6 +1,8 @@
 //! The open labs, as far as no compiler or interpreter is needed. `cargo lab check` grades them.
 use std::fs;
 
+use insta::assert_snapshot;
+
 use crate::{folder, lab};
 
 #[test]
@@ -18,7 +20,15 @@ fn each_language_gets_an_empty_node_with_its_library_and_no_solution() {
         assert!(!project.join("raft.py").exists());
         let readme = fs::read_to_string(project.join("README.md")).unwrap();
         assert!(readme.contains("| `partitions` | 15 | the store is linearizable"), "{readme}");
-        assert!(lab(&here, &format!("hint {language}")).1.starts_with("serves holds if"));
+        insta::allow_duplicates! {
+            assert_snapshot!(lab(&here, &format!("hint {language}")).1, @"
+            serves holds if 3 nodes without faults are linearizable, and after 4 s serve 90 % of the requests, whichever node is asked.
+
+            1. What should a follower do with a request, given that clients never try again?
+
+            More: add --level 2
+            ");
+        }
     }
 }
 

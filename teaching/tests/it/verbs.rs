@@ -1,6 +1,8 @@
 //! The subcommands that build nothing, and what all subcommands refuse.
 use std::fs;
 
+use insta::assert_snapshot;
+
 use crate::{folder, lab};
 
 #[test]
@@ -23,7 +25,8 @@ fn a_project_has_its_handout_and_is_never_written_over() {
     assert!(fs::read_to_string(&solution).unwrap().contains("todo!(\"write `on_pong`\")"));
     fs::write(&solution, "// A day's work.").unwrap();
     let (code, _, error) = lab(&here, "start ping");
-    assert!(code == Some(2) && error.contains("ping exists already"), "{error}");
+    assert!(code == Some(2), "{error}");
+    assert_snapshot!(error, @"error: ping exists already, and nothing in it was changed; give a new or empty folder");
     assert_eq!(fs::read_to_string(solution).unwrap(), "// A day's work.");
 }
 
@@ -32,11 +35,24 @@ fn hints_come_level_by_level_for_the_part_that_failed_last() {
     let here = folder("hint");
     lab(&here, "start ping .");
     let (_, first, _) = lab(&here.join("src"), "hint");
-    assert!(first.starts_with("a_ping_gets_a_pong holds if") && !first.contains("\n2. "), "{first}");
+    assert!(!first.contains("\n2. "), "{first}");
+    assert_snapshot!(first, @"
+    a_ping_gets_a_pong holds if a server that gets a ping sends one pong back.
+
+    1. A handler sends nothing itself. Which of its arguments collects what it wants done?
+
+    More: add --level 2
+    ");
     fs::create_dir(here.join("synod-failures")).unwrap();
     fs::write(here.join("synod-failures/last"), "lost_pings_are_sent_again").unwrap();
     let (_, third, _) = lab(&here, "hint --level 3");
-    assert!(third.contains("\n3. Ping each missing server"), "{third}");
+    assert_snapshot!(third, @"
+    lost_pings_are_sent_again holds if the client is answered although the same ping is lost twice, and only missing servers are pinged again.
+
+    1. What happens if the ping that you send again is lost too?
+    2. A timer fires once for each time that it is set.
+    3. Ping each missing server of each call. If any call waits, `out.set_timer(Timeout, PATIENCE)`.
+    ");
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::{
     time::Duration,
 };
 
+use insta::assert_snapshot;
 use synod_protocol::{Effect, Input, Message as _, Step, StepKind, Time};
 use synod_telemetry::{
     Spans, TellError, Teller,
@@ -313,7 +314,7 @@ fn a_run_without_its_beginning_is_refused() {
     assert!(matches!(error, TellError::UnknownOutput { .. }), "{error}");
     let error = tell_from(|what| matches!(what, StepKind::Handled { packet: Some(_), .. }));
     assert!(matches!(error, TellError::UnknownPacket { .. }), "{error}");
-    assert!(error.to_string().contains("give the whole run"), "{error}");
+    assert_snapshot!(error, @"step 5 refers to packet 1, which is not in flight: give the whole run, from its beginning");
 }
 
 #[test]

@@ -15,6 +15,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+mod output;
+pub use output::{labelled, redacted};
+
 /// Only a child that hangs reaches this limit, even on an overloaded machine.
 const LIMIT: Duration = Duration::from_secs(600);
 

@@ -4,6 +4,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_tla::{Followed, Original, SpecDir, TlaError, export_for_tlc, follow};
 use tla_checker::{
@@ -181,7 +182,7 @@ fn a_trace_that_fits_in_very_many_ways_has_no_verdict() {
     assert!(matches!(followed(6), Ok(Followed::Accepted { states: 8.. })), "{:?}", followed(6));
     let Err(error) = followed(11_000) else { panic!("that was too much") };
     assert!(matches!(error, TlaError::LimitReached { .. }), "not a defect of the spec: {error}");
-    assert!(error.to_string().contains("validate fewer steps"), "{error}");
+    assert_snapshot!(error, @"tla-checker stopped at a limit (the trace matches over 100 states per action; validate fewer steps) in dice/DiceTrace.follow, after 11001 states: there is no verdict");
 }
 
 #[test]

@@ -3,7 +3,9 @@
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
 use std::path::{Path, PathBuf};
 
+use insta::assert_snapshot;
 use serde_json::json;
+use synod_tests_child::redacted;
 use synod_tla::{Engine, Followed, Module, Report, SpecDir, TlaError, Verdict, Violation, follow};
 
 use crate::typos::is_a_typo;
@@ -240,7 +242,9 @@ fn a_level_error_is_reported_also_in_an_unused_definition() {
         "Set(v) == v' = 1  Pass(v) == Set(v)  U == Pass(x')",
     ] {
         let said = check(&with_line(line), "INIT Init NEXT Next").expect_err(line).to_string();
-        assert!(said.contains("M.tla:6: a level error"), "{line}: {said}");
+        insta::allow_duplicates! {
+            assert_snapshot!(redacted(&said), @"[dir]/M.tla:6: a level error: a variable, prime or temporal operator appears where TLA+ allows none");
+        }
     }
     let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
     assert_eq!(in_words(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
@@ -280,12 +284,9 @@ fn files_from_windows_are_read() {
 #[test]
 fn a_missing_cfg_is_told_with_those_that_are_there() {
     let said = |module: &str, cfg| Module::find(&specs().join(module), cfg).expect_err(module).to_string();
-    assert!(
-        said("Clock.tla", None)
-            .contains("there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.")
-    );
-    assert!(said("Clock.tla", Some("huge")).contains("there is no cfg huge"));
-    assert!(said("Nowhere.tla", None).contains("there is no such file"));
+    assert_snapshot!(redacted(&said("Clock.tla", None)), @"[dir]/Clock.tla: there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");
+    assert_snapshot!(redacted(&said("Clock.tla", Some("huge"))), @"[dir]/Clock.tla: there is no cfg huge; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");
+    assert_snapshot!(redacted(&said("Nowhere.tla", None)), @"[dir]/Nowhere.tla: there is no such file");
 }
 
 /// The engine's own reader would compute `(-n)^2`, and end `Nat` at 100.

@@ -1,11 +1,13 @@
 //! A report says what was checked, and what was not.
 use std::{sync::Mutex, time::Duration};
 
+use insta::assert_snapshot;
+use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, Options, Report, SpecDir, Status, TlaError, Verdict};
 
 use crate::{
     modules::{check, in_words, scratch, with_line},
-    typos::is_a_typo,
+    typos::typo_error,
 };
 
 fn report(line: &str, cfg: &str) -> Report {
@@ -45,19 +47,19 @@ fn each_property_has_a_verdict() {
 #[test]
 fn a_check_without_a_property_or_a_state_has_a_warning() {
     assert!(report(PROPERTIES, "INIT Init NEXT Next INVARIANT Small").warnings.is_empty());
-    assert!(report("", "INIT Init NEXT Next").warnings[0].contains("no INVARIANT and no PROPERTY"));
+    assert_snapshot!(report("", "INIT Init NEXT Next").warnings[0], @"the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for");
     let never = r"Never == Init /\ x = 1  Inv == TRUE";
-    assert!(report(never, "INIT Never NEXT Next").warnings[0].contains("no state"));
+    assert_snapshot!(report(never, "INIT Never NEXT Next").warnings[0], @"the model has no state, so only its assumptions were checked");
     let outside = report(never, "INIT Init NEXT Next CONSTRAINT Never");
     assert_eq!(outside.warnings[0], "the CONSTRAINT Never excludes every initial state");
     assert_eq!(
         (&*verdicts(&outside)[0], outside.never_fired),
         ("deadlock freedom: the model has no state", None)
     );
-    is_a_typo(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv", "the CONSTRAINT Never excludes");
+    assert_snapshot!(redacted(&typo_error(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv")), @"[dir]/M.tla:4: the CONSTRAINT Never excludes every initial state, so no property can be checked");
     let error =
         check(&with_line(never), "INIT Never NEXT Next INVARIANT Inv").expect_err("nothing is checked");
-    assert!(error.to_string().contains("M.tla:6: no state satisfies"), "{error}");
+    assert_snapshot!(redacted(&error.to_string()), @"[dir]/M.tla:6: no state satisfies the initial predicate, so no property can be checked");
 }
 
 #[test]

@@ -1,15 +1,23 @@
 //! A typo is reported as a typo, with its place and a suggestion. TLA+ that the built-in engine does not know is not a typo.
+use insta::assert_snapshot;
+use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, TlaError};
 
 use crate::modules::{check, in_words, is_refused, scratch, with_line};
 
 const CFG: &str = "INIT Init NEXT Next INVARIANT Inv";
 
-pub(crate) fn is_a_typo(line: &str, cfg: &str, said: &str) {
+pub(crate) fn is_a_typo(line: &str, cfg: &str, expected: &str) {
+    let error = typo_error(line, cfg);
+    assert!(error.contains(expected), "{line}: {error}");
+}
+
+/// Checks a module that has this line, and returns the error, which must blame the module and not the engine.
+pub(crate) fn typo_error(line: &str, cfg: &str) -> String {
     let checked = check(&with_line(line), cfg);
     let Err(error @ TlaError::BadModule { .. }) = &checked else { panic!("{line}: {checked:?}") };
-    assert!(error.to_string().contains(said), "{line}: {error}");
     assert!(!error.to_string().contains("engine"), "{line}: {error}");
+    error.to_string()
 }
 
 #[test]
@@ -76,11 +84,7 @@ fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
             &format!("M.cfg:2: {said}"),
         );
     }
-    is_a_typo(
-        "CONSTANT Limit",
-        "INIT Init NEXT Next\nCONSTANT Limt = 1",
-        "M.cfg:2: there is no constant `Limt`; did you mean `Limit`?",
-    );
+    assert_snapshot!(redacted(&typo_error("CONSTANT Limit", "INIT Init NEXT Next\nCONSTANT Limt = 1")), @"[dir]/M.cfg:2: there is no constant `Limt`; did you mean `Limit`?");
 }
 
 #[test]
@@ -98,7 +102,9 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
         is_refused(&line, CFG, ("M.tla", 6), construct);
         let report = check(&with_line(&line), "INIT Init NEXT Next INVARIANT After").expect(body);
         assert_eq!(in_words(&report), "After");
-        assert!(report.notes[0].ends_with("they were not read: Inv"), "{:?}", report.notes);
+        insta::allow_duplicates! {
+            assert_snapshot!(report.notes[0], @"the model does not use these definitions, and they were not read: Inv");
+        }
     }
 }
 

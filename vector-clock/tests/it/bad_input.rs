@@ -1,4 +1,5 @@
 //! Tests counters at their maximum, clocks of the far future, copied ids and invalid bytes. Each gives an error, and changes nothing.
+use insta::assert_snapshot;
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_vector_clock::{
     ClockError, DecodeError, Dense, Encoded, HybridClock, IntervalTreeClock, LamportClock, LamportStamp,
@@ -151,10 +152,10 @@ fn bytes_that_nobody_wrote_are_no_clock() {
     assert_eq!(Clock::from_bytes(&sealed(&[b"V", &most[..], b"\x01"].concat())), Err(DecodeError::CutShort));
     let far = VectorClock::<Sparse>::of([(ProcessId(1 << 40), 1)]).expect("sparse").to_bytes();
     let error = VectorClock::<Dense>::from_bytes(&far).expect_err("a dense clock has no such place");
-    assert!(error.to_string().contains("does not fit"), "{error}");
+    assert_snapshot!(error, @"malformed clock: a process does not fit a dense clock");
     let deep = [&b"I"[..], &[2; 100_000]].concat();
     let error = IntervalTreeClock::from_bytes(&sealed(&deep)).expect_err("a tree that would fill the stack");
-    assert!(error.to_string().contains("too deep"), "{error}");
+    assert_snapshot!(error, @"malformed clock: a tree is too deep");
 }
 
 /// Sixteen bits of checksum see every alteration of up to sixteen bits in a row (`laws.rs` tries single ones). Of others, they miss one in

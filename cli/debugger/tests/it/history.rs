@@ -1,4 +1,5 @@
 //! The commands of a session determine its run, and can be taken back.
+use insta::assert_snapshot;
 use synod_lab::explore::Options;
 use synod_model_check::{Engine, Limits};
 
@@ -30,7 +31,7 @@ fn undo_returns_to_the_moment_before_the_last_command() {
     let after = leaders(&order(&mut session, &format!("crash n{first}; until 1000000")));
     assert!(after.len() == 1 && after != [first], "{after:?}");
     assert_eq!(order(&mut session, "undo"), before);
-    assert!(refusal(&mut session, "undo").contains("nothing to undo"));
+    assert_snapshot!(refusal(&mut session, "undo"), @"there is nothing to undo");
 }
 
 #[test]
@@ -43,7 +44,7 @@ fn continuing_from_a_step_takes_back_later_cuts_and_time_and_can_be_undone() {
     for part in ["now", "actions", "cuts", "flights", "timers"] {
         assert_eq!(again[part], early[part], "{part}");
     }
-    assert!(refusal(&mut session, &format!("from {step}")).contains("choose an earlier step"));
+    assert_snapshot!(refusal(&mut session, &format!("from {step}")), @"the cluster is at this step already: choose an earlier step in the timeline");
     assert_eq!(order(&mut session, "undo"), late);
 }
 
@@ -59,7 +60,7 @@ fn a_message_that_arrives_instead_shows_the_cause() {
     let violated = order(&mut session, "");
     assert_eq!(violated["violation"]["property"], "AC1 Agreement");
     assert!(!list(&violated["held"]).contains(&json!("AC1 Agreement")));
-    assert!(refusal(&mut session, "step").contains("ended in a violation"));
+    assert_snapshot!(refusal(&mut session, "step"), @"the run has ended in a violation: undo, or start again");
     let told = (0..list(&violated["missing"]).len()).map(|number| {
         let told = order(&mut session, &format!("instead {number}"))["told"].to_string();
         assert!(!told.contains("cannot arrive"), "no node is down: {told}");
@@ -89,5 +90,5 @@ fn a_simulated_run_is_continued_in_the_state_that_its_timeline_shows() {
     assert!(played.actions().iter().any(|line| line.text.ends_with("is lost")), "what was lost stays lost");
     let mut session = Session::open(subject, played);
     assert_eq!(session.order("step").status, 200);
-    assert!(until(subject, &run, u64::MAX).is_err_and(|why| why.contains("choose an earlier step")));
+    assert_snapshot!(until(subject, &run, u64::MAX).unwrap_err(), @"the last step of this run is 23536; choose an earlier step");
 }

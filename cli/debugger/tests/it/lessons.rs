@@ -1,4 +1,6 @@
 //! The lessons of `docs/stage.md`.
+use insta::assert_snapshot;
+
 use super::*;
 
 #[test]
@@ -58,8 +60,17 @@ fn a_refused_vote_has_its_reason() {
     );
     order(&mut session, "heal n3; fire n3 Election; until 62000");
     let captions = captions(&mut session).join("\n");
-    assert!(
-        captions.contains("n3: refuses n1: it voted for n3") && captions.contains("log is more up to date"),
-        "{captions}"
-    );
+    assert_snapshot!(captions, @"
+    n1: starts an election for term 1
+    n3: starts an election for term 1
+    n3: refuses n1: it voted for n3
+    n1: refuses n3: it voted for n1
+    n2: enters term 1, votes for n1
+    n1: LEADS TERM 1
+    n2: log[1] has no-op, not yet committed
+    n1: commits up to entry 1
+    n3: starts an election for term 2
+    n2: enters term 2; refuses n3: its own log is more up to date
+    n1: enters term 2 and STOPS LEADING: it sees a later term; refuses n3: its own log is more up to date
+    ");
 }

@@ -1,4 +1,5 @@
 //! These tests send the same commands as the page.
+use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod_cli_debugger::{Answer, Session};
 use synod_lab::{ALGORITHMS, Counterexample, Entry};
@@ -77,7 +78,9 @@ fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
             read(&session.order(&format!("ask n2 {example}")));
         }
         if entry.name() == "2pc" {
-            assert!(refusal(&mut session, "ask n2 x=1").contains("only once"));
+            insta::allow_duplicates! {
+                assert_snapshot!(refusal(&mut session, "ask n2 x=1"), @"write another value, because this request cannot be checked: `promise()` maps the calls to an invalid history: line 4: 1 is appended to 0 again, after line 1; append a value to a key only once, or the checker cannot tell which append was read");
+            }
         }
         let said = refusal(&mut session, "ask n2 what?");
         assert_eq!(said, format!("“what?” is not a request of {}; examples: {examples}", entry.name()));
@@ -101,7 +104,7 @@ fn a_request_is_spelled_as_it_is_typed() {
 #[test]
 fn what_cannot_happen_changes_nothing() {
     let mut session = session("raft", 3);
-    assert!(refusal(&mut session, "undo").contains("nothing to undo"));
+    assert_snapshot!(refusal(&mut session, "undo"), @"there is nothing to undo");
     order(&mut session, "crash n3");
     for (command, why) in [
         ("explode n1", "is not a command"),

@@ -1,6 +1,7 @@
 //! Inhibitor arcs, capacities and priorities, PIPE's files, and the names of places.
 use std::collections::BTreeMap;
 
+use insta::assert_snapshot;
 use synod_concurrency_nets::{Bound, End, ExtendedNet, Net, Reachability};
 
 const PLACES: usize = 3;
@@ -201,7 +202,9 @@ fn every_spelling_of_an_inhibitor_arc_is_read_and_drawn() {
                 && !svg.contains("node enabled")
                 && net.to_svg(&[0]).contains("node enabled")
         );
-        assert!(Net::from_pnml(&text).unwrap_err().message.contains("cannot hold inhibitor arcs"));
+        insta::allow_duplicates! {
+            assert_snapshot!(Net::from_pnml(&text).unwrap_err().message, @"a `Net` cannot hold inhibitor arcs; read the file with `ExtendedNet::from_pnml`");
+        }
     }
 }
 

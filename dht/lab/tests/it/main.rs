@@ -1,4 +1,5 @@
 //! Chord under the simulator and the model checker.
+use insta::assert_snapshot;
 use synod_dht::watch;
 use synod_dht_lab::chord::Chord;
 use synod_lab_checks as checks;
@@ -41,7 +42,7 @@ fn after_a_partition_two_rings_never_merge() {
     let mut outcome = checks::run::<Chord>(&config, &mut Chord::invariants());
     let violation = outcome.violation.take().expect("the rings stay apart");
     assert_eq!(violation.property, CONVERGENCE);
-    assert!(violation.story.contains("the members form 2 rings"), "{violation}");
+    assert_snapshot!(violation.story, @"20s after all were healed, the members form 2 rings: [n1 n2] and [n3 n5 n4]");
     assert_eq!(checks::complaint::<Chord>(&outcome), None);
 }
 

@@ -1,8 +1,9 @@
 //! Replicas that agree, but have lost acknowledged edits, fail if they have a version.
 use std::collections::BTreeMap;
 
+use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
-use synod_tests_child::Program;
+use synod_tests_child::{Program, labelled};
 
 use crate::{fails, holds, replicas::number};
 
@@ -93,5 +94,6 @@ fn a_sweep_notes_what_it_has_not_checked() {
     assert!(has_note("edits::without_a_version_lost_edits_pass"));
     assert!(!has_note("edits::synced_edits_survive"));
     let notes = printed("services::a_service_is_checked_against_its_model");
-    assert!(notes.contains("not checked: Election Safety (needs") && !notes.contains("warning"), "{notes}");
+    assert!(!notes.contains("warning"), "{notes}");
+    assert_snapshot!(labelled(&notes, "note:"), @"note: services-a_service_is_checked_against_its_model: not checked: Election Safety (needs `leads`, `term`)");
 }

@@ -1,6 +1,7 @@
 //! A failure of a hosted library is shrunk, kept, drawn and replayed, and a run has spans.
 use std::fs;
 
+use insta::assert_snapshot;
 use synod_lab_core::{record::Wanted, simulator::Config};
 use synod_telemetry::trace_file::Header;
 
@@ -22,10 +23,10 @@ fn a_failure_is_shrunk_kept_filmed_and_replayed() {
         fs::read_to_string(paths.find(|path| path.extension().unwrap() == ending).unwrap()).unwrap()
     };
     assert!(file("html").contains("<html"));
-    assert!(buggy.replay(&file("jsonl")).unwrap_err().starts_with("Agreement violated"));
+    assert_snapshot!(buggy.replay(&file("jsonl")).unwrap_err(), @"Agreement violated: up to entry 1, n2 has executed different calls than n1 did");
     assert_eq!(logs::cluster(Bug::None).replay(&file("jsonl")), Ok(()));
     let lacking = buggy.clone().setting("newer", [1]).replay(&file("jsonl")).unwrap_err();
-    assert!(lacking.contains("has a setting \"newer\""), "{lacking}");
+    assert_snapshot!(lacking, @r#"line 1 is invalid: paxos has a setting "newer", which is missing here"#);
 
     let again = buggy.keeping_failures_in(folder()).try_sweep(500..501).unwrap_err();
     assert!(again.contains("  2 actions, in a cluster of 3"), "the kept failure comes first: {again}");

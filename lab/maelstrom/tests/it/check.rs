@@ -1,6 +1,7 @@
 //! The model checker, tried on stepped programs that are functions in this file.
 use std::cell::Cell;
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{
     Test, Verdict,
@@ -151,7 +152,7 @@ fn a_node_without_records_loses_a_value_in_four_steps() {
     valid(&check(Name::Broadcast, 2, "requests=1,timers=2,drops=1", forgetful));
     let checked = check(Name::Broadcast, 1, "requests=1,crashes=1", forgetful);
     expect(&checked, Verdict::Invalid, "lost value: the final read of n0 lacks");
-    assert!(checked.path[0].starts_with("n0 receives broadcast {\"message\":"), "{checked:#?}");
+    assert_snapshot!(checked.path[0], @r#"n0 receives broadcast {"message":2} from c1."#);
     let mut rest = checked.path[1..].to_vec();
     rest.sort();
     assert_eq!(

@@ -1,10 +1,12 @@
 //! The event loop under faults, late replies and floods.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
+use insta::assert_snapshot;
 use serde_json::json;
 use synod_lab_maelstrom::{
     Fault, Judged, Nemesis, Outcome, Plan, Planned, Test, Timing, Verdict, workloads::Name,
 };
+use synod_tests_child::labelled;
 
 use crate::{
     node::{MS, Node, fault, folder, investigate, play, request, run, test, valid},
@@ -99,7 +101,7 @@ fn a_late_reply_does_not_answer_the_next_request() {
     let judged = play(&test, &plan, slow);
     assert_eq!(outcomes(&judged), [Outcome::Unknown; 2]);
     assert_ne!(judged.run.calls[0].process, judged.run.calls[1].process);
-    assert!(judged.explain(&test).contains("a reply of n0 to c2 came after the timeout"));
+    assert_snapshot!(labelled(&judged.explain(&test), "note:"), @r#"note: clients ignored 1 of the replies; a reply of n0 to c2 came after the timeout, or after another reply: {"echo":"hello","in_reply_to":1,"type":"echo_ok"}"#);
 }
 
 #[test]

@@ -1,8 +1,10 @@
 //! Shrinking, the files of a run, and edited plans.
 use std::{cell::Cell, fs, time::Duration};
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Name};
+use synod_tests_child::labelled;
 
 use crate::{
     node::{MS, folder, invalid, investigate, play, request, test, unknown},
@@ -45,7 +47,7 @@ fn shrinking_says_when_its_time_is_over() {
     let items = [0, 1].map(|at| request(at, 0, json!({"type": "echo", "echo": "a"}))).into();
     test.clients = 1;
     let report = investigate(&test, &Plan { items, end: 5 * MS }, None, |_| {});
-    assert!(report.text(&test, &|_| String::new()).contains("shrinking stopped at its time limit"));
+    assert_snapshot!(labelled(&report.text(&test, &|_| String::new()), "note:"), @"note: shrinking stopped at its time limit, so a smaller run may fail too");
 }
 
 #[test]
@@ -87,11 +89,10 @@ fn a_plan_that_does_not_fit_the_test_is_refused() {
         json!({"type": "broadcast", "message": "a"}),
         json!(1),
     ] {
-        assert!(
-            read(0, json!({"request": [0, body]}))
-                .unwrap_err()
-                .contains("item 1 is not a request of this workload")
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(read(0, json!({"request": [0, body]}))
+                .unwrap_err(), @r#"item 1 is not a request of this workload, such as {"message":0,"type":"broadcast"}"#);
+        }
     }
     for (at, action) in [
         (0, json!({"request": [6, {"type": "read"}]})),
@@ -101,7 +102,9 @@ fn a_plan_that_does_not_fit_the_test_is_refused() {
         (0, json!({"fault": [{"ring": []}, 1]})),
         (0, json!({"fault": [{"clock": [0, 86_400_001]}, 1]})),
     ] {
-        assert!(read(at, action).unwrap_err().contains("item 1 does not fit"));
+        insta::allow_duplicates! {
+            assert_snapshot!(read(at, action).unwrap_err(), @"item 1 does not fit 3 nodes, 6 clients and the plan's end; use the options of the test that wrote the plan");
+        }
     }
 }
 

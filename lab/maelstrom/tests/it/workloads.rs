@@ -1,6 +1,7 @@
 //! For each workload but `kafka`, a correct node is valid and planted bugs are found.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{
     Nemesis, Plan, Test, Topology,
@@ -75,7 +76,10 @@ fn errors_count_against_availability() {
 fn nodes_without_a_client_are_noted() {
     let mut test = test(Name::Echo, 3);
     test.clients = 2;
-    assert!(run(&test, echo).explain(&test).contains("only 2 of the 3 nodes had a client"));
+    assert_snapshot!(run(&test, echo).explain(&test), @"
+    note: only 2 of the 3 nodes had a client, and the others were not checked; raise --concurrency
+    ✓ valid
+    ");
 }
 
 pub(crate) fn ids(node: &mut Node) {

@@ -1,6 +1,7 @@
 //! The stepped driver, tried on shell scripts.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_programs::{Launch, Output, Program, Stopped, stepped};
 
@@ -111,7 +112,7 @@ fn a_line_that_breaks_the_protocol_is_quoted_with_the_reason() {
         let complaint = complaint(&mirror(&[body]));
         assert!(complaint.contains(why) && complaint.contains(body), "{complaint}");
     }
-    assert!(complaint(&launch("cat")).contains("is not the `hello`"));
+    assert_snapshot!(complaint(&launch("cat")), @r#"printed a line that is not the `hello` with which a stepped program begins: {"src":"c0","dest":"n1","body":{"type":"init"},"synod":{"now":5000000,"seed":5103132997656651,"records":[]}}"#);
 }
 
 #[test]
@@ -119,5 +120,5 @@ fn a_program_that_exits_floods_or_never_says_done_is_stopped() {
     assert_eq!(complaint(&launch(&format!("{HELLO}; exit 3"))), "exited with code 3");
     assert!(complaint(&launch(&format!("{HELLO}; yes"))).starts_with("printed more than"));
     let silent = Launch { step_timeout: ms(50), ..launch(&format!("{HELLO}; cat")) };
-    assert!(complaint(&silent).starts_with("was still busy"));
+    assert_snapshot!(complaint(&silent), @"was still busy with one input after 50ms of real time");
 }

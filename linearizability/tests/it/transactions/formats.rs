@@ -1,4 +1,5 @@
 //! JSON lines and Jepsen's EDN: what is read, and what is refused, where and why.
+use insta::assert_snapshot;
 use synod_linearizability::{
     generate::Random,
     transactions::{Operation, Status, Transaction, TransactionHistory, check},
@@ -79,9 +80,8 @@ fn other_histories_are_not_recognised() {
 }
 
 #[track_caller]
-fn refused(text: &str, message: &str) {
-    let error = TransactionHistory::read(text).expect_err(text).to_string();
-    assert!(error.starts_with(message), "{text}\nsays:   {error}\nwanted: {message}");
+fn error_of(text: &str) -> String {
+    TransactionHistory::read(text).expect_err(text).to_string()
 }
 
 fn line(txn: &str, end: &str) -> String {
@@ -90,129 +90,74 @@ fn line(txn: &str, end: &str) -> String {
 
 #[test]
 fn malformed_lines() {
-    refused(
-        "{",
-        "line 1, column 1: EOF while parsing an object; write one transaction a line, like {\"client\":1,",
-    );
+    assert_snapshot!(error_of("{"), @r#"line 1, column 1: EOF while parsing an object; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
     let good = line("[]", "true");
-    refused(&format!("{good}\n\n{good} x"), "line 3, column 53: trailing characters; ");
-    refused(&good.replace(r#","ok":true"#, ""), "line 1, column 41: missing field `ok`; ");
-    refused(&good.replace(r#""return":2,"#, ""), "line 1, column 40: missing field `return`; ");
-    refused(&good.replace("txn", "tnx"), "line 1, column 37: unknown field `tnx`, expected one of ");
-    refused(&line("[]", "1"), "line 1, column 47: invalid type: integer `1`, expected a boolean; ");
-    refused(
-        &line(r#"[["v","x",1]]"#, "true"),
-        "line 1, column 44: unknown operation `v`; use append and r for lists, or w and r for registers; ",
-    );
-    refused(
-        &line(r#"[["append","x"]]"#, "true"),
-        "line 1, column 53: invalid length 2, expected [\"append\", key, value] or [\"r\", key, list], or ",
-    );
-    refused(&line(r#"[["append","x",1,2]]"#, "true"), "line 1, column 57: invalid length 4, expected [");
-    refused(
-        &line(r#"[["append","x",[1]]]"#, "true"),
-        "line 1, column 57: a key or a value is a number or a string, not [1]; ",
-    );
-    refused(
-        &line(r#"[["append",null,1]]"#, "true"),
-        "line 1, column 54: a key or a value is a number or a string, not null; ",
-    );
-    refused(
-        &line(r#"[["append","x",1.5]]"#, "true"),
-        "line 1, column 56: invalid type: floating point `1.5`, expected null, true, false, a whole",
-    );
-    refused(
-        &line(r#"[["r","x",true]]"#, "true"),
-        "line 1, column 53: a read finds a list, or a number or a string, not true; ",
-    );
+    assert_snapshot!(error_of(&format!("{good}\n\n{good} x")), @r#"line 3, column 53: trailing characters; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&good.replace(r#","ok":true"#, "")), @r#"line 1, column 41: missing field `ok`; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&good.replace(r#""return":2,"#, "")), @r#"line 1, column 40: missing field `return`; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&good.replace("txn", "tnx")), @r#"line 1, column 37: unknown field `tnx`, expected one of `client`, `call`, `return`, `txn`, `ok`; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line("[]", "1")), @r#"line 1, column 47: invalid type: integer `1`, expected a boolean; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["v","x",1]]"#, "true")), @r#"line 1, column 44: unknown operation `v`; use append and r for lists, or w and r for registers; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["append","x"]]"#, "true")), @r#"line 1, column 53: invalid length 2, expected ["append", key, value] or ["r", key, list], or for a register ["w", key, value]; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["append","x",1,2]]"#, "true")), @r#"line 1, column 57: invalid length 4, expected ["append", key, value] or ["r", key, list], or for a register ["w", key, value]; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["append","x",[1]]]"#, "true")), @r#"line 1, column 57: a key or a value is a number or a string, not [1]; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["append",null,1]]"#, "true")), @r#"line 1, column 54: a key or a value is a number or a string, not null; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["append","x",1.5]]"#, "true")), @r#"line 1, column 56: invalid type: floating point `1.5`, expected null, true, false, a whole number of 64 bits, a string, or an array of such numbers and strings; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
+    assert_snapshot!(error_of(&line(r#"[["r","x",true]]"#, "true")), @r#"line 1, column 53: a read finds a list, or a number or a string, not true; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
     let vast = line(r#"[["append","x",18446744073709551615]]"#, "true");
-    refused(
-        &vast,
-        "line 1, column 73: the number 18446744073709551615 does not fit a signed 64-bit integer; ",
-    );
+    assert_snapshot!(error_of(&vast), @r#"line 1, column 73: the number 18446744073709551615 does not fit a signed 64-bit integer; write one transaction a line, like {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","x",[1]]],"ok":true}"#);
 }
 
 #[test]
 fn impossible_histories() {
-    refused(
-        &line("[]", "true").replace("\"return\":2", "\"return\":0"),
-        "line 1: client 1 returns at 0, before its call at 1; check the clock that ",
-    );
+    assert_snapshot!(error_of(&line("[]", "true").replace("\"return\":2", "\"return\":0")), @"line 1: client 1 returns at 0, before its call at 1; check the clock that stamps calls and returns: it must be one monotonic clock");
     let no_time = |ok: &str| line("[]", ok).replace("\"return\":2", "\"return\":null");
     for ok in ["true", "false"] {
-        refused(
-            &no_time(ok),
-            "line 1: the outcome is known, but its time is not; give the time of the return, or ",
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(error_of(&no_time(ok)), @"line 1: the outcome is known, but its time is not; give the time of the return, or write null for `ok` if there was no answer");
+        }
     }
     let next = line("[]", "true").replace("\"call\":1", "\"call\":2");
     assert!(TransactionHistory::read(&[next.clone(), line("[]", "true")].join("\n")).is_ok());
-    refused(
-        &[
+    assert_snapshot!(error_of(&[
             next.replace("\"return\":2", "\"return\":4"),
             line("[]", "true").replace("\"return\":2", "\"return\":3"),
         ]
-        .join("\n"),
-        "line 1: client 1 calls at 2 while its transaction of line 2 is open until 3; a client has one transaction ",
-    );
+        .join("\n")), @"line 1: client 1 calls at 2 while its transaction of line 2 is open until 3; a client has one transaction at a time: give concurrent ones different client ids");
     let named = |line: &str| line.replace("\"client\":1", "\"client\":\"web-3\"");
-    refused(
-        &named(&line("[]", "true").replace("\"return\":2", "\"return\":0")),
-        "line 1: client web-3 returns at 0, before its call at 1; ",
-    );
-    refused(
-        &named(&[no_time("null"), next.clone()].join("\n")),
-        "line 2: client web-3 calls at 2 although the outcome of its ",
-    );
+    assert_snapshot!(error_of(&named(&line("[]", "true").replace("\"return\":2", "\"return\":0"))), @"line 1: client web-3 returns at 0, before its call at 1; check the clock that stamps calls and returns: it must be one monotonic clock");
+    assert_snapshot!(error_of(&named(&[no_time("null"), next.clone()].join("\n"))), @"line 2: client web-3 calls at 2 although the outcome of its transaction of line 1 is unknown, so it stays open; a client that gave up must continue under a new client id");
     // A client that got no response continues under another id, whether it says when it gave up or not.
     for unknown in [no_time("null"), line("[]", "null")] {
-        refused(
-            &[unknown, next.clone()].join("\n"),
-            "line 2: client 1 calls at 2 although the outcome of its transaction of line 1 is unknown, so it ",
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(error_of(&[unknown, next.clone()].join("\n")), @"line 2: client 1 calls at 2 although the outcome of its transaction of line 1 is unknown, so it stays open; a client that gave up must continue under a new client id");
+        }
     }
     let append = line(r#"[["append","x",1]]"#, "false");
-    refused(
-        &[append.clone(), append.replace("\"client\":1", "\"client\":2")].join("\n"),
-        "line 2: 1 is appended to x again, after line 1; append a value to a key only once, or the checker cannot tell ",
-    );
+    assert_snapshot!(error_of(&[append.clone(), append.replace("\"client\":1", "\"client\":2")].join("\n")), @"line 2: 1 is appended to x again, after line 1; append a value to a key only once, or the checker cannot tell which append was read");
     let read = Operation::Read { key: "x".into(), list: None };
     let error =
         TransactionHistory::new([Transaction::called(1, 0, [read]).committed(1)]).expect_err("no list");
-    assert!(
-        error.to_string().starts_with("line 1: the transaction committed, so it read something from x; ")
-    );
+    assert_snapshot!(error, @"line 1: the transaction committed, so it read something from x; write [] for nothing");
 }
 
 #[test]
 fn malformed_events() {
     let call = "{:process 0 :type :invoke :f :txn :value [[:append :x 1]]}\n";
     let with = |rest: &str| format!("{call}{rest}");
-    refused(&with("[1]"), "line 2: [1] is not an event; an event looks like {:process 0 :type :ok ");
-    refused(&with("{:type :ok}"), "line 2: the event has no :process; ");
-    refused(&with("{:process -1 :type :ok}"), "line 2: process ");
-    refused(&with("{:process 0}"), "line 2: the event has no :type; ");
-    refused(
-        &with("{:process 0 :type :okay}"),
-        "line 2: `:type :okay` is none of :invoke, :ok, :fail, :info; ",
-    );
-    refused(&with("{:process 0 :type :ok :f :add}"), "line 2: `:f :add` is not :txn; ");
-    refused(&with("{:process 0 :type :ok :value 3}"), "line 2: `:value 3` is not a vector of operations; ");
-    refused(&with("{:process 0 :type :ok"), "line 2: a form is missing at the end; ");
-    refused(
-        &with("{:process 0 :type :ok}"),
-        "line 2: the transaction committed, but has no :value that says ",
-    );
-    refused(
-        &with("{:process 1 :type :ok :value []}"),
-        "line 2: process 1 has a response without a pending call",
-    );
-    refused(&with(call), "line 2: process 0 calls although its transaction of line 1 has not ended; ");
-    refused(&with("{:process 1 :type :invoke}"), "line 2: the call has no :value; ");
-    refused(
-        &with("{:process 0 :type :ok :value [[:append :x 2]]}"),
-        "line 2: process 0 completes a different transaction from the one it called in line 1; ",
-    );
+    assert_snapshot!(error_of(&with("[1]")), @"line 2: [1] is not an event; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:type :ok}")), @"line 2: the event has no :process; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process -1 :type :ok}")), @"");
+    assert_snapshot!(error_of(&with("{:process 0}")), @"line 2: the event has no :type; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :okay}")), @"line 2: `:type :okay` is none of :invoke, :ok, :fail, :info; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :ok :f :add}")), @"line 2: `:f :add` is not :txn; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :ok :value 3}")), @"line 2: `:value 3` is not a vector of operations; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :ok")), @"line 2: a form is missing at the end; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :ok}")), @"line 2: the transaction committed, but has no :value that says what it read; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 1 :type :ok :value []}")), @"line 2: process 1 has a response without a pending call; add the :invoke, or remove this");
+    assert_snapshot!(error_of(&with(call)), @"line 2: process 0 calls although its transaction of line 1 has not ended; a process has one transaction at a time: give concurrent ones different processes");
+    assert_snapshot!(error_of(&with("{:process 1 :type :invoke}")), @"line 2: the call has no :value; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :ok :value [[:append :x 2]]}")), @"line 2: process 0 completes a different transaction from the one it called in line 1; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     let operations = [
         "[:append :x]",
         "[:v :x 1]",
@@ -230,7 +175,7 @@ fn malformed_events() {
             "{error}"
         );
     }
-    refused(&format!("[{call}] 7"), "line 2: 7 follows the end of the history; ");
+    assert_snapshot!(error_of(&format!("[{call}] 7")), @"line 2: 7 follows the end of the history; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
 }
 
 /// Any file is either parsed or refused.

@@ -1,4 +1,5 @@
 //! The examples that the models are explained with, each with what it keeps.
+use insta::assert_snapshot;
 use synod_linearizability::{
     Consistency::{self, *},
     History, Op, Operation, Options, Output, check_consistency,
@@ -195,7 +196,5 @@ fn names_are_read_as_they_are_written() {
         assert_eq!(model.to_string().parse(), Ok(model));
     }
     let error = "strong".parse::<Consistency>().unwrap_err().to_string();
-    assert!(
-        error.starts_with("unknown consistency model `strong`; choose one of linearizable, sequential, ")
-    );
+    assert_snapshot!(error, @"unknown consistency model `strong`; choose one of linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads");
 }

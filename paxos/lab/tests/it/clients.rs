@@ -1,4 +1,5 @@
 //! Tests the workload of Multi-Paxos.
+use insta::assert_snapshot;
 use synod_lab_core::{Simulated, load::WorkloadParams};
 use synod_paxos_lab::multi_paxos::{MultiPaxos, Request, wish};
 use synod_simulator::{Draws, Site};
@@ -14,7 +15,7 @@ fn what_is_drawn_is_known() {
         MultiPaxos::load(&words).expect_err("it makes no sense").to_string()
     };
     assert!(refused("churn", "2").contains("from 3 to 9"));
-    assert!(refused("chrn", "3").contains("values and churn"));
+    assert_snapshot!(refused("chrn", "3"), @"there is no load.chrn; this algorithm has keys, skew, reads, values and churn");
 }
 
 /// For any requested acceptors, quorums of both phases survive the tolerated number of failures.

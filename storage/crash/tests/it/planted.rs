@@ -1,6 +1,7 @@
 //! The stores of the detection benchmark: each bug is found, and its report says where the disk lost what.
 use std::{fs, path::Path};
 
+use insta::assert_snapshot;
 use synod_storage_crash::{CrashTest, Fault, Tester};
 
 #[path = "../../examples/planted/log.rs"]
@@ -28,7 +29,13 @@ fn each_planted_bug_is_found_and_the_correct_stores_pass() {
 fn one_lost_sector_of_66_is_found_with_its_offset_and_its_image() {
     let test = CrashTest::from(Tester { ops: 1, faults: vec![Fault::PowerFailure] });
     let found = test.check(&Slots("unchecked-label", 32 << 10), 0..1).unwrap_err();
-    assert!(found.failure.to_string().contains("bytes of slots (34304..34816)"), "{found:?}");
+    assert_snapshot!(found.failure, @"
+    seed 0 fails with 1 operation(s)
+      1. 221
+    in operation 1, the power fails before: sync slots
+    the disk loses unsynced bytes of slots (34304..34816)
+    recovery finds Some((0, true)), but must find one of [None, Some((221, true))]
+    ");
 
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("crash-image");
     let _ = fs::remove_dir_all(&folder);

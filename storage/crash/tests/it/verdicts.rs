@@ -1,4 +1,5 @@
 //! The tester passes a correct store, and finds each kind of bug with the fault that it needs.
+use insta::assert_snapshot;
 use synod_storage_crash::{CrashTest, Durability, Error, Fault, Folder, Rng, SimFolder, Subject, Tester};
 
 /// A list of nonzero bytes in one sector of one file, with the habit of this name. A habit such as `__##` also writes pages of two
@@ -85,7 +86,7 @@ fn a_correct_store_meets_every_fault_at_every_operation() {
     assert!(report.in_recovery >= 2 * 7 + 7 + 11, "{report:?}");
     Tester { ops: 6, ..Tester::default() }.check(&list("correct"), 0..20).expect("the store is correct");
     let refusal = CrashTest::from(Tester::default()).check(&list("correct"), 0..0).unwrap_err();
-    assert!(refusal.to_string().starts_with("the range of seeds is empty"), "{refusal}");
+    assert_snapshot!(refusal, @"the range of seeds is empty, so nothing would be tested: give one such as 0..10");
 }
 
 #[test]
