@@ -97,7 +97,7 @@ pub mod paxos_commit;
 mod protocol;
 pub use protocol::{Fact, Protocol};
 
-mod words;
+mod display;
 
 pub mod invariants;
 

@@ -107,7 +107,7 @@ pub use decisions::Ask;
 mod event;
 pub use event::{ChainEvent, View};
 
-mod words;
+mod display;
 
 pub mod invariants;
 

@@ -28,7 +28,7 @@ mod lookup;
 mod store;
 mod disk;
 pub mod watch;
-mod words;
+mod display;
 
 pub use circle::{Point, Span, Spans, point_of};
 pub use config::Config;

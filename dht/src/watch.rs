@@ -9,7 +9,7 @@ use core::iter;
 
 use synod_protocol::{Effect, Loss, NodeId, Nodes, Observer, Place, Step, StepKind, Time, Violation};
 
-use crate::{Chord, ChordEvent, Spans, words::names};
+use crate::{Chord, ChordEvent, Spans, display::names};
 
 /// The assumption of the ring. It has a name of its own, so that a late message is not taken for a bug of the algorithm.
 pub const SILENCE: &str = "Silence Means Death";

@@ -32,4 +32,4 @@ mod node;
 pub use node::Rumour;
 
 pub mod invariants;
-mod words;
+mod display;

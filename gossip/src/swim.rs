@@ -35,4 +35,4 @@ mod node;
 pub use node::Swim;
 
 pub mod invariants;
-mod words;
+mod display;

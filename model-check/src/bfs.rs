@@ -21,8 +21,8 @@ use crate::{
     Action, Cluster, Limits, State, Watch,
     engine::{Counts, First, Found, Progress},
     memo::ByDigest,
+    paths::{Step, Tree},
     threads::{lock, on_threads},
-    ways::{Step, Tree},
 };
 
 /// The transition that first reached a state.
@@ -46,7 +46,7 @@ const SHARDS: usize = 64;
 const CHUNK: usize = 256;
 
 /// All states that were found so far, by their fingerprints.
-pub(crate) struct Known<'a> {
+pub(crate) struct Visited<'a> {
     origins: Vec<Mutex<ByDigest<Origin>>>,
     generated: AtomicU64,
     unique: AtomicU64,
@@ -72,7 +72,7 @@ trait Level: Sync {
 pub(crate) fn explore<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     threads: usize,
-    known: &Known<'_>,
+    known: &Visited<'_>,
 ) -> Found {
     let frontier = Frontier { cluster, known, now: Mutex::default(), next: Mutex::default() };
     let mut first = Vec::new();
@@ -83,7 +83,7 @@ pub(crate) fn explore<N: Node, W: Watch<N>>(
 
 struct Frontier<'a, N: Node, W> {
     cluster: &'a Cluster<N, W>,
-    known: &'a Known<'a>,
+    known: &'a Visited<'a>,
     /// The unexpanded states of this level.
     now: Mutex<vec::IntoIter<(u64, State<N, W>)>>,
     next: Mutex<Vec<(u64, State<N, W>)>>,
@@ -147,9 +147,9 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
     }
 }
 
-impl<'a> Known<'a> {
+impl<'a> Visited<'a> {
     pub(crate) fn new(limits: &'a Limits, progress: &'a Progress<'a>) -> Self {
-        Known {
+        Visited {
             origins: (0..SHARDS).map(|_| Mutex::default()).collect(),
             generated: AtomicU64::new(1),
             unique: AtomicU64::new(0),

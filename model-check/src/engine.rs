@@ -12,8 +12,8 @@ use crate::{
     choices::TOO_MANY_CHOICES,
     cluster::{DOES_NOT_REPEAT, READS_THE_CLOCK},
     erased::AnyState,
+    paths::{self, WayJudge},
     walks,
-    ways::{self, WayJudge},
 };
 
 /// The search strategy.
@@ -156,7 +156,7 @@ fn search<N: Node, W: Watch<N>>(
 ) -> Result<Found, CheckError> {
     let start = || AnyState::new(cluster, cluster.start.clone());
     Ok(match engine {
-        Engine::Bfs => bfs::explore(cluster, threads, &bfs::Known::new(limits, progress)),
+        Engine::Bfs => bfs::explore(cluster, threads, &bfs::Visited::new(limits, progress)),
         Engine::Simulation { seed } => walks::search(&start(), seed, threads, limits, progress),
         #[cfg(feature = "stateright")]
         Engine::Dfs { symmetry } => {
@@ -250,14 +250,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let mut attempt = || {
             Ok::<_, CheckError>(match (engine, judge.as_deref_mut()) {
                 (Engine::Bfs | Engine::Simulation { .. }, Some(judge)) => {
-                    ways::search(&cluster, engine, threads, limits, &goes_on, judge)
+                    paths::search(&cluster, engine, threads, limits, &goes_on, judge)
                 }
                 (_, judge) => {
                     let found = search(&cluster, engine, threads, limits, &goes_on)?;
                     // stateright keeps no paths, so a second search finds them.
                     let judge = judge.filter(|_| found.path.is_none());
                     let judged = judge
-                        .map(|judge| ways::search(&cluster, Engine::Bfs, threads, limits, &goes_on, judge));
+                        .map(|judge| paths::search(&cluster, Engine::Bfs, threads, limits, &goes_on, judge));
                     (found, judged.and_then(|(_, judged)| judged))
                 }
             })

@@ -111,9 +111,9 @@ pub use engine::{CameAbout, CheckError, Checked, Counterexample, Counts, Engine,
 mod bfs;
 mod erased;
 mod walks;
-mod ways;
-pub use ways::WayJudge;
+mod paths;
+pub use paths::WayJudge;
 #[cfg(feature = "stateright")]
-mod alike;
+mod symmetry_core;
 #[cfg(feature = "stateright")]
 mod with_stateright;

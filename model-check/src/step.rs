@@ -108,7 +108,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if state.broken.is_none() {
             state.broken = watched.broken;
         }
-        let said = self.carry_out(state, id, &stepped.outputs);
+        let said = self.execute_effects(state, id, &stepped.outputs);
         state.servers[here] = after.clone();
         let has_ticked = now.is_some() && matches!(input, Some(Input::Timer(_)));
         said || stepped.wrote || stepped.is_changed || has_ticked || state.broken.is_some()
@@ -186,7 +186,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Puts the outputs of a step in flight. Returns whether there were any that a node or a waiting client can receive.
-    fn carry_out(
+    fn execute_effects(
         &self,
         state: &mut State<N, W>,
         id: NodeId,

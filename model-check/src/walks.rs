@@ -46,7 +46,7 @@ pub(crate) fn search(
 }
 
 /// Searches on one thread. `goes_on` receives the action indices of each walk without a violation, and returns `false` to stop.
-pub(crate) fn search_judged(
+pub(crate) fn search_checking_paths(
     start: &AnyState,
     seed: u64,
     limits: &Limits,

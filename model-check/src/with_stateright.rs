@@ -17,10 +17,11 @@ use stateright::{Checker, HasDiscoveries, Model, Property};
 use synod_protocol::{Names, Node, Violation};
 
 use crate::{
-    Action, CheckError, Cluster, Limits, State, Watch, alike,
+    Action, CheckError, Cluster, Limits, State, Watch,
     engine::{Counts, Found, Progress},
     erased::{AnyState, Placed},
     properties::Properties,
+    symmetry_core,
 };
 
 /// The operations on a state that only stateright and its Explorer need.
@@ -78,12 +79,12 @@ pub(crate) struct AnyCluster {
     properties: Properties,
     /// The depth limit. stateright's own limit would not check the states at that depth.
     deepest: Option<u64>,
-    brake: Arc<Brake>,
+    brake: Arc<StopCondition>,
 }
 
 /// Ends a search from outside. stateright cannot do this if it runs on one thread: then it does not even look at its time limit.
 #[derive(Default)]
-struct Brake {
+struct StopCondition {
     /// If set, no state has actions, so the search ends.
     is_on: AtomicBool,
     /// Whether the brake or the depth limit has left a state unexpanded.
@@ -209,13 +210,13 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
 }
 
 /// The data that the property functions read.
-trait Judged: Model {
+trait HasProperties: Model {
     fn judged(&self) -> &Properties;
     fn violation(state: &Self::State) -> Option<&Violation>;
     fn seen(state: &Self::State) -> u64;
 }
 
-impl Judged for AnyCluster {
+impl HasProperties for AnyCluster {
     fn judged(&self) -> &Properties {
         &self.properties
     }
@@ -227,7 +228,7 @@ impl Judged for AnyCluster {
     }
 }
 
-impl<N: Node, W: Watch<N>> Judged for Cluster<N, W> {
+impl<N: Node, W: Watch<N>> HasProperties for Cluster<N, W> {
     fn judged(&self) -> &Properties {
         &self.properties
     }
@@ -239,13 +240,13 @@ impl<N: Node, W: Watch<N>> Judged for Cluster<N, W> {
     }
 }
 
-fn holds<M: Judged, const I: usize>(model: &M, state: &M::State) -> bool {
+fn holds<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let Some(violation) = M::violation(state) else { return true };
     // A violation whose name is not in the list counts as one of the first property.
     model.judged().always.iter().position(|name| *name == violation.property).unwrap_or(0) != I
 }
 
-fn comes_about<M: Judged, const I: usize>(model: &M, state: &M::State) -> bool {
+fn comes_about<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let seen = M::seen(state);
     seen != 0 && model.judged().sometimes.get(I).is_some_and(|(_, bit)| seen & bit != 0)
 }
@@ -255,7 +256,7 @@ macro_rules! table {
 }
 
 /// Converts the properties to stateright's form: one function without captures for each name.
-fn as_functions<M: Judged>(model: &M) -> Vec<Property<M>> {
+fn as_functions<M: HasProperties>(model: &M) -> Vec<Property<M>> {
     let holds = table!(holds, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
     let comes_about = table!(comes_about, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31);
     let Properties { always, sometimes } = model.judged();
@@ -278,7 +279,7 @@ pub(crate) fn depth_first(
     progress: &Progress<'_>,
 ) -> Result<Found, CheckError> {
     if symmetry {
-        alike::try_out(&start)?;
+        symmetry_core::try_out(&start)?;
     }
     let always = properties.always.clone();
     let model = AnyCluster::new(start, properties, limits.depth);
@@ -286,7 +287,7 @@ pub(crate) fn depth_first(
     let mut builder = model.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
     if symmetry {
         builder = builder.symmetry_fn(|Reached { state, depth }| Reached {
-            state: alike::representative(state),
+            state: symmetry_core::representative(state),
             depth: *depth,
         });
     }

@@ -45,7 +45,7 @@ mod slow_disks;
 mod event;
 pub use event::{MultiPaxosEvent, Objection, View, Why};
 
-mod words;
+mod display;
 
 pub mod invariants;
 

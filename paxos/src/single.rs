@@ -34,7 +34,7 @@ mod learner;
 mod event;
 pub use event::{PaxosEvent, View};
 
-mod words;
+mod display;
 
 pub mod invariants;
 

@@ -290,7 +290,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Makes all of the node's records durable, and sends the outputs that waited for them.
     pub fn sync(&mut self, id: u32) {
         for (cause, place, effect) in mem::take(&mut self.disks[id as usize - 1].queue) {
-            self.carry_out(id, cause, place, effect);
+            self.execute_effects(id, cause, place, effect);
         }
     }
 }
@@ -316,7 +316,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     }
 
     /// Makes a record durable, or sends an output.
-    fn carry_out(&mut self, id: u32, cause: u64, place: u32, effect: Effect<N>) {
+    fn execute_effects(&mut self, id: u32, cause: u64, place: u32, effect: Effect<N>) {
         let disk = &mut self.disks[id as usize - 1];
         let to = match effect {
             Effect::Persist(record) => {
@@ -363,7 +363,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                     armed.remove(&timer);
                 }
                 Effect::Event(_) => {}
-                effect if is_slow && is_early(place) => self.carry_out(id.0, number, place, effect),
+                effect if is_slow && is_early(place) => self.execute_effects(id.0, number, place, effect),
                 effect => self.disks[id.0 as usize - 1].queue.push((number, place, effect)),
             }
         }

@@ -152,8 +152,8 @@ pub mod compat;
 
 pub mod verdicts;
 
-mod renamed;
-pub use renamed::{Names, Renamed};
+mod symmetry;
+pub use symmetry::{Names, Renamed};
 
 mod recording;
 pub use recording::Recording;

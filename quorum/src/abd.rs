@@ -42,4 +42,4 @@ pub use event::{AbdEvent, View};
 mod watch;
 pub use watch::{Watch, one_value_per_tag, quorum_has_the_answer};
 
-mod words;
+mod display;

@@ -43,4 +43,4 @@ pub mod invariants;
 mod watch;
 pub use watch::Watch;
 
-mod words;
+mod display;

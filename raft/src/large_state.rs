@@ -16,7 +16,7 @@ use crate::{
     Timer,
     node::Role,
     pieces::{Cutter, WholeState, add_piece, rebuilt},
-    renamed::all_renamed,
+    symmetry::all_renamed,
 };
 
 /// A snapshot in pieces costs no encoding, so it is due when the log outweighs a quarter of it. That bounds the log's memory.

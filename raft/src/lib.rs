@@ -140,7 +140,7 @@ mod follower_read;
 mod sessions;
 
 // Support for observers and checkers.
-mod renamed;
+mod symmetry;
 
 mod event;
 pub use event::{RaftEvent, Refusal, SnapshotRefusal, Why};
@@ -148,7 +148,7 @@ pub use event::{RaftEvent, Refusal, SnapshotRefusal, Why};
 mod view;
 pub use view::{Status, View};
 
-mod words;
+mod display;
 
 pub mod invariants;
 

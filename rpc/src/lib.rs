@@ -33,7 +33,7 @@ mod server;
 mod semantics;
 mod node;
 mod event;
-mod words;
+mod display;
 mod watch;
 
 pub use config::{Config, Earning, Service};

@@ -93,7 +93,7 @@ struct WrittenNode {
 }
 
 /// An error at an offset of the text.
-type Misfit = (usize, String);
+type ErrorAtOffset = (usize, String);
 
 impl ConfigFile {
     /// Reads a config file. Paths in it are relative to its folder.
@@ -187,7 +187,7 @@ fn text_of(bytes: &[u8]) -> String {
 }
 
 impl Written {
-    fn checked(self, folder: &Path) -> Result<Config, Misfit> {
+    fn checked(self, folder: &Path) -> Result<Config, ErrorAtOffset> {
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let name = self.name.get_ref();
         if !(1..=63).contains(&name.len()) || !name.chars().all(is_plain) || name.trim_matches('-') != name {
@@ -234,7 +234,7 @@ impl Written {
 }
 
 impl WrittenNode {
-    fn checked(&self, nodes: u32, folder: &Path, may_leave_loopback: bool) -> Result<Member, Misfit> {
+    fn checked(&self, nodes: u32, folder: &Path, may_leave_loopback: bool) -> Result<Member, ErrorAtOffset> {
         let node = |id: u32, at| match (1..=nodes).contains(&id) {
             true => Ok(NodeId(id)),
             false => Err((at, format!("the ids of {nodes} nodes are 1 to {nodes}"))),
@@ -260,12 +260,12 @@ impl WrittenNode {
             listen: guarded(self.listen.as_ref().unwrap_or(&self.address))?,
             metrics: self.metrics.as_ref().map(address).transpose()?,
             data: self.data.as_ref().map_or(Ok(folder.join(id.to_string())), |data| path(folder, data))?,
-            routes: self.routes.iter().map(route).collect::<Result<_, Misfit>>()?,
+            routes: self.routes.iter().map(route).collect::<Result<_, ErrorAtOffset>>()?,
         })
     }
 }
 
-fn store_limit(written: &Spanned<toml::Value>) -> Result<u64, Misfit> {
+fn store_limit(written: &Spanned<toml::Value>) -> Result<u64, ErrorAtOffset> {
     let bytes = written.get_ref().as_str().and_then(|text| text.parse::<bytesize::ByteSize>().ok());
     let why = "write a size from \"1KiB\" to \"2GiB\", in quotes";
     bytes
@@ -274,14 +274,14 @@ fn store_limit(written: &Spanned<toml::Value>) -> Result<u64, Misfit> {
         .ok_or((written.span().start, why.into()))
 }
 
-fn path(folder: &Path, written: &Spanned<PathBuf>) -> Result<PathBuf, Misfit> {
+fn path(folder: &Path, written: &Spanned<PathBuf>) -> Result<PathBuf, ErrorAtOffset> {
     match written.get_ref().starts_with("~") {
         true => Err((written.span().start, "~ is not expanded: write the whole path".into())),
         false => Ok(folder.join(written.get_ref())),
     }
 }
 
-fn address(written: &Spanned<String>) -> Result<String, Misfit> {
+fn address(written: &Spanned<String>) -> Result<String, ErrorAtOffset> {
     let text = written.get_ref().trim();
     host(text)
         .map(|_| text.to_owned())

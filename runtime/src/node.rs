@@ -37,7 +37,7 @@ mod calls;
 mod backlog;
 mod disk;
 mod inbound;
-mod known;
+mod peer_table;
 mod outbound;
 mod listener;
 mod services;
@@ -50,8 +50,8 @@ mod hand_over;
 mod reload;
 
 #[cfg(unix)]
-pub(crate) use known::is_known_to_all;
-pub use known::next_disk;
+pub(crate) use peer_table::is_known_to_all;
+pub use peer_table::next_disk;
 
 use event_loop::{Control, EventLoop, Inputs, Outputs};
 use members::FirstMembers;
@@ -169,7 +169,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let (cluster, algorithm) = (config.name.clone(), algorithm.clone());
     let (data, members) =
         (&member.data, FirstMembers::new(config, &algorithm, node_config, booting.settings()));
-    let known = known::Known::read(data)?;
+    let known = peer_table::PeerTable::read(data)?;
     let greet = &|greeting: &_, patience| {
         let now = latest.get();
         runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, patience))

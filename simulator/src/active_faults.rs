@@ -5,7 +5,7 @@
 use synod_protocol::fault::FaultKind;
 use synod_protocol::{NodeId, Time};
 
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 use crate::nemesis::FaultSource;
 use crate::sorted_map::SortedMap;
 
@@ -27,18 +27,18 @@ impl ActiveFaults {
 
 impl Engine<'_> {
     pub(crate) fn add_fault(&mut self, id: NodeId, fault: FaultKind, until: Time) {
-        self.servers[place(id)].active_faults.add(fault, until);
+        self.servers[node_index(id)].active_faults.add(fault, until);
         self.apply_faults(id);
     }
 
     pub(crate) fn has_fault(&self, id: NodeId, fault: FaultKind) -> bool {
-        self.servers[place(id)].active_faults.until(fault, self.now).is_some()
+        self.servers[node_index(id)].active_faults.until(fault, self.now).is_some()
     }
 
     /// Applies the node's active faults to its disk and to its speed.
     pub(crate) fn apply_faults(&mut self, id: NodeId) {
         let is_slow = self.has_fault(id, FaultKind::Disk);
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         server.disk.is_slow = is_slow;
         server.disk.full_until = server.active_faults.until(FaultKind::FullDisk, self.now);
         self.set_pace(id);
@@ -47,7 +47,7 @@ impl Engine<'_> {
     /// Applies the active clock faults after a boot, which does not clear them.
     pub(crate) fn apply_clock_faults(&mut self, id: NodeId) {
         let is_strobed = self.has_fault(id, FaultKind::ClockStrobe);
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         if let Some(bound) = self.clock_bound {
             server.clock.synchronise(id, self.now, bound);
         }
@@ -61,7 +61,7 @@ impl Engine<'_> {
     /// Keeps a crashed node down for at least `down_for` nanoseconds.
     pub(crate) fn stay_down(&mut self, id: NodeId, down_for: u64, source: Option<FaultSource>) {
         let back = Time(self.now.0.saturating_add(down_for));
-        self.servers[place(id)].active_faults.add(FaultKind::Crash, back);
+        self.servers[node_index(id)].active_faults.add(FaultKind::Crash, back);
         self.queue.push(back, Event::Boot(id, source));
     }
 
@@ -72,7 +72,7 @@ impl Engine<'_> {
 
     /// Ends all faults of a node. It does not boot yet if it is down.
     pub(crate) fn recover(&mut self, id: NodeId) {
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         server.active_faults = ActiveFaults::default();
         (server.pending_crash, server.crash_loop) = (None, None);
         server.disk.heal();

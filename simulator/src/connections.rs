@@ -9,7 +9,7 @@ use synod_protocol::{Loss, NodeId, PacketId, Time, Violation};
 
 use crate::cluster::{Input, Packet, Payload};
 use crate::draw::nanos;
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 use crate::network::Delivery;
 
 /// A connection that is younger than this sends a lost packet again. Otherwise a lossy link would do nothing but reconnect.
@@ -59,7 +59,7 @@ struct End {
 
 impl Ends {
     fn at(&mut self, node: NodeId, peer: NodeId) -> &mut End {
-        &mut self.ends[place(node) * self.nodes + place(peer)]
+        &mut self.ends[node_index(node) * self.nodes + node_index(peer)]
     }
 
     /// Gives a message its place in the connection, or its packet. Returns `false` if its connection has broken.
@@ -235,7 +235,7 @@ impl Engine<'_> {
         let cuts = &self.links.cuts;
         let is_reachable = [(node, peer), (peer, node)]
             .into_iter()
-            .all(|(from, to)| self.servers[place(from)].is_up && !cuts.is_cut(from, to));
+            .all(|(from, to)| self.servers[node_index(from)].is_up && !cuts.is_cut(from, to));
         let end = connections.ends.at(node, peer);
         if end.is_broken && (!is_reachable || end.is_second || self.now - end.since.0 < BACKOFF) {
             self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));

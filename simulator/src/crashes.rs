@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 
 use crate::draw::{Key, Site, Span, nanos};
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 use crate::nemesis::FaultSource;
 use crate::phase::Phase;
 
@@ -51,14 +51,14 @@ impl Engine<'_> {
         if let Some(script) = &mut self.script {
             script.note_crash(self.now, victim, down_for, Some(point));
         }
-        let server = &mut self.servers[place(victim)];
+        let server = &mut self.servers[node_index(victim)];
         server.pending_crash = Some(PendingCrash { source, down_for, point });
         self.queue.push(self.now.after(CRASHES_WITHIN), Event::Crash(victim, server.life));
     }
 
     /// Crashes a node if a crash is pending or it is in a crash loop. Does nothing in a later incarnation of the node, or after the heal.
     pub(crate) fn crash_if_pending(&mut self, id: NodeId, life: u64) {
-        let server = &self.servers[place(id)];
+        let server = &self.servers[node_index(id)];
         if server.life != life || self.phase != Phase::Safety {
             return;
         }
@@ -71,7 +71,7 @@ impl Engine<'_> {
 
     /// Crashes a node. This replaces a pending crash, whose restart is still scheduled.
     pub(crate) fn take_down(&mut self, id: NodeId) {
-        let pending = self.servers[place(id)].pending_crash.take();
+        let pending = self.servers[node_index(id)].pending_crash.take();
         self.crash(id);
         self.resume(id);
         self.return_from(id, pending);
@@ -79,7 +79,7 @@ impl Engine<'_> {
 
     /// Returns how many outputs the node sends before it crashes, if it crashes in this release. At least one stays unsent.
     pub(crate) fn crash_within_release(&mut self, id: NodeId) -> Option<u64> {
-        let server = &self.servers[place(id)];
+        let server = &self.servers[node_index(id)];
         server.pending_crash.filter(|crash| crash.point == CrashPoint::InARelease)?;
         let outputs =
             server.outputs.iter().filter(|output| output.after_records <= server.disk.synced).count();
@@ -94,7 +94,7 @@ impl Engine<'_> {
 
     /// Crashes a node whose step was interrupted by a pending crash or a full disk.
     pub(crate) fn crash_in_step(&mut self, id: NodeId) {
-        let full_until = self.servers[place(id)].disk.full_until;
+        let full_until = self.servers[node_index(id)].disk.full_until;
         self.take_down(id);
         if let Some(until) = full_until {
             self.stay_down(id, until.0.saturating_sub(self.now.0), None);
@@ -115,7 +115,7 @@ impl Engine<'_> {
         }
         if !self.is_up(id) && !self.is_kept_down(id) {
             self.boot(id);
-            let server = &mut self.servers[place(id)];
+            let server = &mut self.servers[node_index(id)];
             // A crash that was decided on while the node was down belongs to this incarnation.
             let pending = server.pending_crash.map(|_| CRASHES_WITHIN);
             let crash_loop = server.crash_loop.as_mut();
@@ -133,7 +133,7 @@ impl Engine<'_> {
 
     /// Crashes a node that is in a crash loop.
     pub(crate) fn crash_again(&mut self, id: NodeId) {
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let Some(draws) = server.crash_loop.as_mut() else { return };
         let down_for = nanos(draws.within(&self.config.process.loop_down));
         self.take_down(id);

@@ -167,7 +167,7 @@ impl Engine<'_> {
         self.queue = queue.moved_to(kind, |event, ticket| {
             let alarm = match *event {
                 Event::Client(slot) => Some(self.clients.alarm(slot)),
-                Event::Timer(id, timer) => self.servers[place(id)].timers.alarm(timer),
+                Event::Timer(id, timer) => self.servers[node_index(id)].timers.alarm(timer),
                 _ => None,
             };
             alarm.into_iter().for_each(|alarm| alarm.moved(ticket));
@@ -244,7 +244,7 @@ impl Engine<'_> {
 
     #[inline]
     pub(crate) fn is_up(&self, id: NodeId) -> bool {
-        self.servers[place(id)].is_up
+        self.servers[node_index(id)].is_up
     }
 
     /// Completes the counts at the end of the run, and returns the scenario's rules that never hit a node. `payloads` is the number
@@ -271,6 +271,6 @@ impl Engine<'_> {
 
 /// Returns the index of a node in the lists of nodes and servers.
 #[inline]
-pub(crate) fn place(id: NodeId) -> usize {
+pub(crate) fn node_index(id: NodeId) -> usize {
     id.0 as usize - 1
 }

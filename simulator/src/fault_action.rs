@@ -7,7 +7,7 @@ use synod_protocol::{NodeId, Time};
 
 use crate::clock::Clock;
 use crate::draw::{Draws, nanos};
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 use crate::partition::Cut;
 use crate::store::Store;
 use crate::traffic::Filter;
@@ -237,7 +237,7 @@ impl Engine<'_> {
                 continue;
             }
             action.count(&mut self.counts);
-            let disk = &mut self.servers[place(victim)].disk;
+            let disk = &mut self.servers[node_index(victim)].disk;
             disk.fails_next_sync |= action == FaultAction::FailedSync;
             if let Some(store) = &mut disk.store {
                 action.damage(store, &mut draws);
@@ -266,7 +266,7 @@ impl Engine<'_> {
                 self.disconnect(victim, false);
             }
             if action == FaultAction::CrashLoop {
-                self.servers[place(victim)].crash_loop = Some(draws.clone());
+                self.servers[node_index(victim)].crash_loop = Some(draws.clone());
                 self.crash_again(victim);
             }
         }
@@ -308,7 +308,7 @@ impl Engine<'_> {
                     let filter = Filter { kind: kind.clone(), node: victim };
                     self.traffic.iter_mut().for_each(|traffic| traffic.unfilter(&filter));
                 }
-                FaultAction::CrashLoop => self.servers[place(victim)].crash_loop = None,
+                FaultAction::CrashLoop => self.servers[node_index(victim)].crash_loop = None,
                 FaultAction::ClockStrobe { .. } => self.set_clock(victim, &|clock, now| clock.calm(now)),
                 FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
                     self.take_down(victim);
@@ -328,7 +328,7 @@ impl Engine<'_> {
 
     /// Changes a node's clock, and reschedules its timers so that they fire at the same clock readings.
     pub(crate) fn set_clock(&mut self, id: NodeId, change: &dyn Fn(&mut Clock, Time)) {
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let before = server.clock;
         change(&mut server.clock, self.now);
         for (timer, alarm) in server.timers.iter_mut() {
@@ -340,13 +340,13 @@ impl Engine<'_> {
 
     /// Sets a clock forward, in this incarnation of the node and in all that follow.
     fn jump_clock(&mut self, id: NodeId, by: u64) {
-        self.servers[place(id)].clock_jumped += by;
+        self.servers[node_index(id)].clock_jumped += by;
         self.set_clock(id, &|clock, _| clock.jump(by));
     }
 
     /// Bits can only rot on a disk that holds some.
     fn can_damage(&self, id: NodeId, action: &FaultAction) -> bool {
-        let store = &self.servers[place(id)].disk.store;
+        let store = &self.servers[node_index(id)].disk.store;
         let needs_bytes = matches!(action, FaultAction::BitRot | FaultAction::LatentError);
         !needs_bytes || store.as_ref().is_some_and(|store| store.can_be_damaged())
     }
@@ -354,7 +354,7 @@ impl Engine<'_> {
     /// Returns whether the run's limit allows damage to this node. Damage never hits a node that has failed permanently, nor any node while
     /// a wiped one is still recovering its state.
     fn may_damage(&mut self, id: NodeId) -> bool {
-        if self.servers[place(id)].has_ended || self.servers.iter().any(|server| server.is_new) {
+        if self.servers[node_index(id)].has_ended || self.servers.iter().any(|server| server.is_new) {
             return false;
         }
         if (self.comes_back)(id) {

@@ -40,7 +40,7 @@ impl Group {
 }
 
 /// Draws which nodes the liveness phase heals, and returns them and the others. Lost nodes are taken only if no other one will do.
-pub(crate) fn drawn_core(
+pub(crate) fn choose_healed_nodes(
     config: &Config,
     groups: &[Group],
     comes_back: fn(NodeId) -> bool,

@@ -64,28 +64,28 @@ impl TraceHash {
 
     /// Hashes a call. The caller adds the request.
     pub(crate) fn called(&mut self, at: Time, packet: PacketId, caller: Caller) {
-        for word in [at.0, 4 << 60 | place(Place::Client(caller.client)), packet.0] {
+        for word in [at.0, 4 << 60 | place_bits(Place::Client(caller.client)), packet.0] {
             self.0.word(word);
         }
         caller.hash(&mut self.0);
     }
 
     pub(crate) fn returned(&mut self, at: Time, packet: PacketId, caller: Caller) {
-        for word in [at.0, 5 << 60 | place(Place::Client(caller.client)), packet.0] {
+        for word in [at.0, 5 << 60 | place_bits(Place::Client(caller.client)), packet.0] {
             self.0.word(word);
         }
     }
 
     #[inline]
     pub(crate) fn plain(&mut self, at: Time, here: Place, what: Plain<'_>) {
-        let (hash, here) = (&mut self.0, place(here));
+        let (hash, here) = (&mut self.0, place_bits(here));
         // A send needs no time or node, because the step before it has the same ones.
         if !matches!(what, Plain::Sent { .. }) {
             hash.word(at.0);
         }
         match what {
             Plain::Sent { packet, to, cause, effect } => {
-                hash.word(2 << 60 | u64::from(effect) << 34 | place(to));
+                hash.word(2 << 60 | u64::from(effect) << 34 | place_bits(to));
                 hash.word(packet.0);
                 hash.word(cause);
             }
@@ -175,7 +175,7 @@ impl TraceHash {
 }
 
 #[inline]
-fn place(place: Place) -> u64 {
+fn place_bits(place: Place) -> u64 {
     match place {
         Place::Node(id) => u64::from(id.0),
         Place::Client(id) => 1 << 32 | u64::from(id.0),

@@ -130,7 +130,7 @@ mod store;
 pub use synod_runtime_log::codec::from_json;
 
 mod nemesis;
-mod strikes;
+mod injection;
 mod fault_action;
 mod active_faults;
 mod crashes;
@@ -144,8 +144,8 @@ pub use phase::CONVERGENCE;
 
 mod swarm;
 
-mod sometimes;
-pub use sometimes::{Counting, Partitions, Sometimes, Tally};
+mod coverage;
+pub use coverage::{Counting, Partitions, Sometimes, Tally};
 mod outages;
 pub use outages::Outages;
 mod outcome;

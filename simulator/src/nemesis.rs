@@ -1,6 +1,6 @@
 //! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module `strikes` executes its decisions.
 //!
-//! Each class of faults, each rule of a scenario and each fault of a script has its own [`Calendar`] and its own draws, so that one can be
+//! Each class of faults, each rule of a scenario and each fault of a script has its own [`FaultSchedule`] and its own draws, so that one can be
 //! left out without moving the others.
 use std::ops::Range;
 use std::time::Duration;
@@ -71,9 +71,9 @@ pub(crate) enum Strike {
 
 #[derive(Clone, Default)]
 pub(crate) struct Nemesis {
-    classes: Vec<Calendar>,
-    rules: Vec<Calendar>,
-    script: Vec<Calendar>,
+    classes: Vec<FaultSchedule>,
+    rules: Vec<FaultSchedule>,
+    script: Vec<FaultSchedule>,
     /// How many rules wait for their predicates to hold.
     pub(crate) waiting_rules: usize,
     is_over: bool,
@@ -84,7 +84,7 @@ pub(crate) struct Nemesis {
 
 /// The faults of one source. They are numbered from 1, and one ends before the next begins.
 #[derive(Clone, Default)]
-struct Calendar {
+struct FaultSchedule {
     strikes: u64,
     /// The draws of the next fault.
     draws: Option<Draws>,
@@ -103,16 +103,16 @@ impl Nemesis {
         self.groups.iter().all(|group| group.can_spare(id, &self.damaged))
     }
 
-    fn calendar(&mut self, source: FaultSource) -> &mut Calendar {
-        let (calendars, number) = match source {
+    fn schedule(&mut self, source: FaultSource) -> &mut FaultSchedule {
+        let (schedules, number) = match source {
             FaultSource::Class(fault) => (&mut self.classes, fault as usize),
             FaultSource::Rule(number) => (&mut self.rules, number.into()),
             FaultSource::Script(number) => (&mut self.script, number.into()),
         };
-        if calendars.len() <= number {
-            calendars.resize_with(number + 1, Calendar::default);
+        if schedules.len() <= number {
+            schedules.resize_with(number + 1, FaultSchedule::default);
         }
-        &mut calendars[number]
+        &mut schedules[number]
     }
 
     /// Plans the next fault of a source. Returns its time, unless there is none or it waits for a predicate.
@@ -125,70 +125,70 @@ impl Nemesis {
         if self.is_over {
             return None;
         }
-        let calendar = self.calendar(source);
-        calendar.strikes += 1;
-        let is_first = calendar.strikes == 1;
-        let mut draws = Draws::new(config.seed, Site::Strike, source.site(), calendar.strikes);
+        let schedule = self.schedule(source);
+        schedule.strikes += 1;
+        let is_first = schedule.strikes == 1;
+        let mut draws = Draws::new(config.seed, Site::Strike, source.site(), schedule.strikes);
         let at = match when {
             When::Every(pause) => Some(now.after(draws.within(&pause))),
             When::At(moment) if is_first => Some(Time::ZERO.after(moment.of(config.safety))),
             When::At(_) => return None,
             When::Holds { pause, .. } => {
                 let pause = draws.within(&pause);
-                calendar.waits_from = Some(if is_first { now } else { now.after(pause) });
+                schedule.waits_from = Some(if is_first { now } else { now.after(pause) });
                 None
             }
         };
-        calendar.draws = Some(draws);
+        schedule.draws = Some(draws);
         self.waiting_rules += usize::from(at.is_none());
         at
     }
 
     /// Takes the draws of the planned fault, which begins now.
     fn take_draws(&mut self, source: FaultSource) -> Option<Draws> {
-        let calendar = self.calendar(source);
-        let waited = calendar.waits_from.take().is_some();
-        let draws = calendar.draws.take();
+        let schedule = self.schedule(source);
+        let waited = schedule.waits_from.take().is_some();
+        let draws = schedule.draws.take();
         self.waiting_rules -= usize::from(waited);
         draws
     }
 
     pub(crate) fn rule_waits(&self, rule: u16, now: Time) -> bool {
-        let calendar = self.rules.get(usize::from(rule));
-        calendar.and_then(|calendar| calendar.waits_from).is_some_and(|from| from <= now)
+        let schedule = self.rules.get(usize::from(rule));
+        schedule.and_then(|schedule| schedule.waits_from).is_some_and(|from| from <= now)
     }
 
     /// Records how many nodes the fault took down. The next fault is planned when all have restarted.
     pub(crate) fn took_down(&mut self, source: FaultSource, nodes: usize) {
-        let calendar = self.calendar(source);
-        (calendar.down, calendar.has_struck) = (nodes, true);
+        let schedule = self.schedule(source);
+        (schedule.down, schedule.has_struck) = (nodes, true);
     }
 
     /// Records that a victim has restarted, and returns whether it was the last one.
     pub(crate) fn is_last_back(&mut self, source: FaultSource) -> bool {
-        let calendar = self.calendar(source);
-        calendar.down = calendar.down.saturating_sub(1);
-        calendar.down == 0
+        let schedule = self.schedule(source);
+        schedule.down = schedule.down.saturating_sub(1);
+        schedule.down == 0
     }
 
     pub(crate) fn begin(&mut self, source: FaultSource, fault: OngoingFault) {
-        let calendar = self.calendar(source);
-        calendar.has_struck |= fault.hits_anybody();
-        calendar.ongoing = Some(fault);
+        let schedule = self.schedule(source);
+        schedule.has_struck |= fault.hits_anybody();
+        schedule.ongoing = Some(fault);
     }
 
     /// Takes the source's ongoing fault. The caller ends it, or puts it back with [`resume`](Nemesis::resume).
     pub(crate) fn take_ongoing(&mut self, source: FaultSource) -> Option<OngoingFault> {
-        self.calendar(source).ongoing.take()
+        self.schedule(source).ongoing.take()
     }
 
     pub(crate) fn resume(&mut self, source: FaultSource, fault: OngoingFault) {
-        self.calendar(source).ongoing = Some(fault);
+        self.schedule(source).ongoing = Some(fault);
     }
 
     /// Returns the rules of the scenario that never hit a node, counted from 1.
     pub(crate) fn idle_rules(&self, rules: usize) -> Vec<usize> {
-        let has_struck = |rule: &usize| self.rules.get(rule - 1).is_some_and(|calendar| calendar.has_struck);
+        let has_struck = |rule: &usize| self.rules.get(rule - 1).is_some_and(|schedule| schedule.has_struck);
         (1..=rules).filter(|rule| !has_struck(rule)).collect()
     }
 
@@ -200,7 +200,7 @@ impl Nemesis {
     pub(crate) fn end(&mut self) -> Vec<OngoingFault> {
         (self.is_over, self.waiting_rules) = (true, 0);
         let all = self.classes.iter_mut().chain(&mut self.rules).chain(&mut self.script);
-        all.filter_map(|calendar| calendar.ongoing.take()).collect()
+        all.filter_map(|schedule| schedule.ongoing.take()).collect()
     }
 }
 

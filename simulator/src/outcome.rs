@@ -1,7 +1,7 @@
 //! The outcome of a run.
 use std::time::Duration;
 
-use crate::sometimes::Tally;
+use crate::coverage::Tally;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientCall, Node, NodeId, Time, Violation};
 

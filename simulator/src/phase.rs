@@ -7,8 +7,8 @@ use std::time::Duration;
 use synod_protocol::fault::{self, FaultEvent};
 use synod_protocol::{NodeId, Place, Time, Violation, compat};
 
-use crate::engine::{Engine, Event, place};
-use crate::group::drawn_core;
+use crate::engine::{Engine, Event, node_index};
+use crate::group::choose_healed_nodes;
 use crate::network::{Cuts, LinkModel};
 use crate::outcome::Liveness;
 use crate::stream::Plain;
@@ -54,11 +54,12 @@ impl Engine<'_> {
         }
         // A node that lacks some of its state counts as lost, or may soon be.
         let is_lost = |id: &NodeId| {
-            let has_lost_disk = self.servers[place(*id)].has_ended || self.nemesis.damaged.contains(id);
+            let has_lost_disk = self.servers[node_index(*id)].has_ended || self.nemesis.damaged.contains(id);
             has_lost_disk || !self.is_whole(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
-        let (core, mut others) = drawn_core(&self.config, &self.nemesis.groups, self.comes_back, &lost);
+        let (core, mut others) =
+            choose_healed_nodes(&self.config, &self.nemesis.groups, self.comes_back, &lost);
         // Liars fall silent in every other run, and go on lying in the rest.
         let byzantine_active = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
         others.retain(|id| !(byzantine_active && self.config.liars.plan.is_liar(*id)));
@@ -91,7 +92,7 @@ impl Engine<'_> {
 
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration must have allowed that.
     fn too_few_are_left(&mut self, core: &[NodeId]) -> bool {
-        let is_short = core.iter().any(|id| self.servers[place(*id)].has_ended);
+        let is_short = core.iter().any(|id| self.servers[node_index(*id)].has_ended);
         if is_short {
             let ended = self.servers.iter().filter(|server| server.has_ended).count() as u32;
             (self.phase, self.liveness) = (Phase::Over, Liveness::TooFewLeft { ended });
@@ -148,7 +149,7 @@ impl Engine<'_> {
     fn heal_the_others(&mut self, core: &[NodeId]) {
         self.phase = Phase::Converging { until: self.now.after(self.converges_within()) };
         self.links.cuts = Cuts::none(self.config.nodes);
-        let is_back = |id: &NodeId| !core.contains(id) && !self.servers[place(*id)].has_ended;
+        let is_back = |id: &NodeId| !core.contains(id) && !self.servers[node_index(*id)].has_ended;
         let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_back).collect();
         if !others.is_empty() {
             self.heal_nodes(&others, fault::Phase::convergence(others.clone()));

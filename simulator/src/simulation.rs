@@ -3,13 +3,13 @@ use synod_protocol::{ClientCall, Message, Node, NodeId, Nodes, Observer, Time};
 
 use crate::assertion::install_hook;
 use crate::config::{Config, ConfigError};
+use crate::coverage::Tally;
 use crate::draw::Draws;
 use crate::engine::{Engine, State};
 use crate::keyed::Script;
 use crate::outcome::Outcome;
 use crate::queue::QueueKind;
 use crate::scenario::Predicates;
-use crate::sometimes::Tally;
 use crate::typed::Typed;
 
 /// Generates the clients' requests.

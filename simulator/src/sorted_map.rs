@@ -11,7 +11,7 @@ impl<K, V> Default for SortedMap<K, V> {
 }
 
 impl<K: Ord, V> SortedMap<K, V> {
-    fn place(&self, key: &K) -> Result<usize, usize> {
+    fn search(&self, key: &K) -> Result<usize, usize> {
         // Most new keys are the greatest.
         if self.0.last().is_none_or(|(last, _)| last < key) {
             return Err(self.0.len());
@@ -20,16 +20,16 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
-        self.place(key).ok().map(|place| &self.0[place].1)
+        self.search(key).ok().map(|place| &self.0[place].1)
     }
 
     pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        self.place(key).ok().map(|place| &mut self.0[place].1)
+        self.search(key).ok().map(|place| &mut self.0[place].1)
     }
 
     /// Returns the value that the key had before.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
-        match self.place(&key) {
+        match self.search(&key) {
             Ok(place) => Some(std::mem::replace(&mut self.0[place].1, value)),
             Err(place) => {
                 self.0.insert(place, (key, value));
@@ -39,7 +39,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 
     pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
-        self.place(key).ok().map(|place| self.0.remove(place).1)
+        self.search(key).ok().map(|place| self.0.remove(place).1)
     }
 
     pub(crate) fn clear(&mut self) {
@@ -60,7 +60,7 @@ impl<K: Ord, V> SortedMap<K, V> {
 impl<K: Ord + Copy, V: Default> SortedMap<K, V> {
     /// Returns the key's value, and inserts the default if it has none.
     pub(crate) fn get_or_default(&mut self, key: K) -> &mut V {
-        let place = self.place(&key).unwrap_or_else(|place| {
+        let place = self.search(&key).unwrap_or_else(|place| {
             self.0.insert(place, (key, V::default()));
             place
         });

@@ -6,7 +6,7 @@ use synod_protocol::{NodeId, Time};
 
 use crate::cluster::TimerId;
 use crate::draw::{Key, Site, Span};
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 
 /// The state of a node that is up, and paused or slow or both.
 #[derive(Clone)]
@@ -56,7 +56,7 @@ impl Engine<'_> {
         if !self.is_up(id) || !is_paused && !is_slow {
             return self.resume(id);
         }
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let stall = server.stall.get_or_insert_with(|| {
             self.stalls.now += 1;
             Box::new(Stall { inbox: VecDeque::new(), is_paused, pace: None })
@@ -85,7 +85,7 @@ impl Engine<'_> {
 
     /// Ends a pause or a slow phase. The node handles its whole backlog at once.
     pub(crate) fn resume(&mut self, id: NodeId) {
-        let Some(stall) = self.servers[place(id)].stall.take() else { return };
+        let Some(stall) = self.servers[node_index(id)].stall.take() else { return };
         self.stalls.now -= 1;
         self.stalls.released += stall.inbox.len() as u64;
         for event in stall.inbox {
@@ -96,7 +96,7 @@ impl Engine<'_> {
     /// Returns whether an event for this node must wait. If the node is slow and idle, it handles the event and is busy then.
     #[cold]
     pub(crate) fn must_queue(&mut self, id: NodeId) -> bool {
-        let Some(stall) = &mut self.servers[place(id)].stall else { return false };
+        let Some(stall) = &mut self.servers[node_index(id)].stall else { return false };
         let Some(pace) = stall.pace.as_mut().filter(|_| !stall.is_paused) else { return true };
         if std::mem::take(&mut pace.takes_next) {
             return false;
@@ -112,7 +112,7 @@ impl Engine<'_> {
 
     #[cold]
     pub(crate) fn hold(&mut self, id: NodeId, event: Event) {
-        if let Some(stall) = &mut self.servers[place(id)].stall {
+        if let Some(stall) = &mut self.servers[node_index(id)].stall {
             stall.inbox.push_back(event);
         }
     }
@@ -121,7 +121,7 @@ impl Engine<'_> {
     #[cold]
     pub(crate) fn hold_timer(&mut self, id: NodeId, timer: TimerId) {
         let event = || Event::Timer(id, timer);
-        let Some(alarm) = self.servers[place(id)].timers.alarm(timer) else { return };
+        let Some(alarm) = self.servers[node_index(id)].timers.alarm(timer) else { return };
         if alarm.hold(self.now, &mut self.queue, event) {
             self.hold(id, event());
         }
@@ -130,7 +130,7 @@ impl Engine<'_> {
     /// A slow node has finished a step, and takes the next event from its inbox unless it is paused.
     pub(crate) fn step_done(&mut self, id: NodeId, number: u64) {
         let now = self.now;
-        let Some(stall) = &mut self.servers[place(id)].stall else { return };
+        let Some(stall) = &mut self.servers[node_index(id)].stall else { return };
         let Some(pace) = stall.pace.as_mut().filter(|pace| pace.number == number) else { return };
         let Some(event) = stall.inbox.pop_front_if(|_| !stall.is_paused) else {
             pace.is_busy = false;
@@ -139,7 +139,8 @@ impl Engine<'_> {
         let done = pace.next(now);
         self.queue.push(done, Event::StepDone(id, number));
         let is_queued = self.requeue(event);
-        if let Some(pace) = self.servers[place(id)].stall.as_mut().and_then(|stall| stall.pace.as_mut()) {
+        if let Some(pace) = self.servers[node_index(id)].stall.as_mut().and_then(|stall| stall.pace.as_mut())
+        {
             pace.takes_next = is_queued;
         }
     }
@@ -147,7 +148,7 @@ impl Engine<'_> {
     /// Queues an event that was held, unless it is a timer that was reset or cancelled meanwhile.
     fn requeue(&mut self, event: Event) -> bool {
         if let Event::Timer(id, timer) = event {
-            let alarm = self.servers[place(id)].timers.alarm(timer);
+            let alarm = self.servers[node_index(id)].timers.alarm(timer);
             return alarm.is_some_and(|alarm| alarm.release(self.now, &mut self.queue, || event));
         }
         self.queue.push(self.now, event);

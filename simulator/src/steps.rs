@@ -7,7 +7,7 @@ use synod_protocol::{Caller, Loss, NodeId, Time};
 use crate::cluster::{Cluster, Effect, Input, Packet, Payload, TimerId, Turn};
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, Span};
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 use crate::server::{Output, Receiver};
 
 /// The ids of timers are not freed while there are fewer than this.
@@ -50,7 +50,7 @@ impl<'a> Engine<'a> {
         if self.stalls.is_any() && self.must_queue(id) {
             return self.hold_timer(id, timer);
         }
-        let Some(alarm) = self.servers[place(id)].timers.alarm(timer) else { return };
+        let Some(alarm) = self.servers[node_index(id)].timers.alarm(timer) else { return };
         if alarm.ring(self.now, &mut self.queue, || Event::Timer(id, timer)) {
             self.counts.timers += 1;
             self.handle(id, Input::Timer(timer));
@@ -59,20 +59,20 @@ impl<'a> Engine<'a> {
 
     #[inline]
     fn turn(&mut self, id: NodeId, clock: Time) -> (&mut (dyn Cluster + 'a), Turn<'_>) {
-        let choice_seed = &mut self.servers[place(id)].choice_seed;
+        let choice_seed = &mut self.servers[node_index(id)].choice_seed;
         (&mut self.cluster, Turn { id, now: self.now, clock, choice_seed, stream: &mut self.stream })
     }
 
     /// Lets a node take one step, if it is up.
     #[inline]
     pub(crate) fn handle(&mut self, id: NodeId, input: Input) {
-        let clock = self.servers[place(id)].clock.read(self.now);
+        let clock = self.servers[node_index(id)].clock.read(self.now);
         let (cluster, turn) = self.turn(id, clock);
         let Some(cause) = cluster.step(turn, input) else { return };
-        if self.servers[place(id)].is_new {
+        if self.servers[node_index(id)].is_new {
             self.check_whole(id);
         }
-        self.carry_out(id, cause, clock);
+        self.execute_effects(id, cause, clock);
     }
 
     /// Boots a node that is down, from what its disk holds.
@@ -80,12 +80,12 @@ impl<'a> Engine<'a> {
         if !self.read_back(id) {
             return;
         }
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         server.begin_life(&self.config, id);
         self.counts.restarts += u64::from(server.life > 1);
         self.apply_scripted_clock(id);
         self.apply_clock_faults(id);
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let (clock, wipes, life) = (server.clock.read(self.now), server.wipes, server.life);
         server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), life).bits();
         let (cluster, turn) = self.turn(id, clock);
@@ -95,18 +95,18 @@ impl<'a> Engine<'a> {
         if self.connections.is_some() && life > 1 {
             self.disconnect(id, true);
         }
-        self.servers[place(id)].is_up = true;
+        self.servers[node_index(id)].is_up = true;
         self.apply_faults(id);
         let (cluster, turn) = self.turn(id, clock);
         let cause = cluster.join(turn);
         self.check_whole(id);
-        self.carry_out(id, cause, clock);
+        self.execute_effects(id, cause, clock);
     }
 
     /// Executes the effects of a step in order.
-    fn carry_out(&mut self, id: NodeId, cause: u64, clock: Time) {
+    fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
         let crash = self.crash_within(id);
-        let mut waits = self.servers[place(id)].must_wait();
+        let mut waits = self.servers[node_index(id)].must_wait();
         let (mut outputs, mut number) = (0, 0);
         while let Some(effect) = self.cluster.next_effect(id, &mut self.stream) {
             match effect {
@@ -133,7 +133,7 @@ impl<'a> Engine<'a> {
                 }
                 Effect::Persist => {
                     self.counts.records += 1;
-                    let disk = &mut self.servers[place(id)].disk;
+                    let disk = &mut self.servers[node_index(id)].disk;
                     if let Some(store) = &mut disk.store {
                         self.cluster.write_newest(id, store);
                     }
@@ -141,7 +141,9 @@ impl<'a> Engine<'a> {
                     waits = true;
                 }
                 Effect::SetTimer(timer, after) => self.set_timer(id, clock, timer, &after),
-                Effect::CancelTimer(timer) => self.servers[place(id)].timers.cancel(timer, &mut self.queue),
+                Effect::CancelTimer(timer) => {
+                    self.servers[node_index(id)].timers.cancel(timer, &mut self.queue)
+                }
                 Effect::Nothing => {}
             }
             number += 1;
@@ -153,7 +155,7 @@ impl<'a> Engine<'a> {
     }
 
     fn set_timer(&mut self, id: NodeId, clock: Time, timer: TimerId, after: &Range<Duration>) {
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let mut takes = Span::new(after).drawn(server.keys.timer, server.timers_set);
         if let Some(script) = &mut self.script {
             takes = script.timer([id.0.into(), server.life, server.timers_set], after, takes);
@@ -183,7 +185,7 @@ impl<'a> Engine<'a> {
     /// because the crash should fall between a write and its fsync.
     #[inline]
     fn crash_within(&mut self, id: NodeId) -> Option<u64> {
-        let server = &self.servers[place(id)];
+        let server = &self.servers[node_index(id)];
         let is_pending = server.pending_crash.is_some_and(|crash| crash.point == CrashPoint::InAStep);
         if !is_pending && server.disk.full_until.is_none() {
             return None;
@@ -199,7 +201,7 @@ impl<'a> Engine<'a> {
         if let (Some(connections), Receiver::Node(to)) = (&mut self.connections, to) {
             connections.reserve(id, to, (cause, effect));
         }
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         server.outputs.push_back(Output { cause, effect, after_records: server.disk.written, to, payload });
     }
 }

@@ -6,7 +6,7 @@
 //! stops.
 use synod_protocol::{NodeId, Place};
 
-use crate::engine::{Engine, place};
+use crate::engine::{Engine, node_index};
 use crate::nemesis::FaultSource;
 use crate::server::Disk;
 use crate::stream::Plain;
@@ -15,7 +15,7 @@ impl Engine<'_> {
     /// Reads the disk of a node that is to boot, if the run has disks that hold bytes. Returns whether the node can boot.
     pub(crate) fn read_back(&mut self, id: NodeId) -> bool {
         let verified = self.config.disk.checksums;
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         if server.has_ended {
             return false;
         }
@@ -50,7 +50,7 @@ impl Engine<'_> {
         let keeps = |id: &NodeId| {
             self.config.needed() == self.servers.len() || self.config.tolerance.keep_disks.contains(id)
         };
-        let victim = victim.filter(|id| !keeps(id) && !self.servers[place(*id)].has_ended);
+        let victim = victim.filter(|id| !keeps(id) && !self.servers[node_index(*id)].has_ended);
         let victim = victim.filter(|id| self.nemesis.damaged.is_empty() && self.others_are_whole(*id));
         let victim = victim.filter(|id| self.nemesis.groups_can_spare(*id));
         let Some(victim) = victim else { return self.plan(source) };
@@ -58,7 +58,7 @@ impl Engine<'_> {
             script.note_wipe(self.now, victim, down_for);
         }
         self.take_down(victim);
-        let server = &mut self.servers[place(victim)];
+        let server = &mut self.servers[node_index(victim)];
         (server.disk, server.is_new) = (Disk::empty(&self.config, victim), true);
         self.cluster.wipe(victim);
         server.wipes += 1;
@@ -75,12 +75,12 @@ impl Engine<'_> {
 
     /// Returns whether the node has all its state: it was never wiped, or has rejoined.
     pub(crate) fn is_whole(&self, id: NodeId) -> bool {
-        !self.servers[place(id)].is_new
+        !self.servers[node_index(id)].is_new
     }
 
     #[cold]
     pub(crate) fn check_whole(&mut self, id: NodeId) {
-        self.servers[place(id)].is_new &= !self.cluster.is_whole(id);
+        self.servers[node_index(id)].is_new &= !self.cluster.is_whole(id);
     }
 
     pub(crate) fn sync_failed(&mut self, id: NodeId) {
@@ -90,7 +90,7 @@ impl Engine<'_> {
 
     /// Stops a node permanently.
     fn end(&mut self, id: NodeId, why: &str) {
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         server.has_ended = true;
         let pending = server.pending_crash.take();
         server.end_life(id, server.disk.synced, &mut self.queue, &mut self.cluster);

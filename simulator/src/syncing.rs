@@ -2,21 +2,21 @@
 use synod_protocol::{NodeId, Place, Time};
 
 use crate::draw::{Key, Site, Span};
-use crate::engine::{Engine, Event, place};
+use crate::engine::{Engine, Event, node_index};
 use crate::stream::Plain;
 
 impl Engine<'_> {
     /// Begins an fsync for everything that was written before it (group commit), unless one is in progress.
     #[inline(always)]
     pub(crate) fn begin_sync(&mut self, id: NodeId) {
-        let disk = &self.servers[place(id)].disk;
+        let disk = &self.servers[node_index(id)].disk;
         if disk.has_unsynced() && disk.syncing.is_none() {
             self.begin_next_sync(id);
         }
     }
 
     fn begin_next_sync(&mut self, id: NodeId) {
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let span = if server.disk.is_slow { self.slow_sync } else { self.sync };
         let mut takes = span.at(server.keys.sync.bits(server.disk.syncs));
         if let Some(script) = &mut self.script {
@@ -36,7 +36,7 @@ impl Engine<'_> {
         if self.stalls.is_any() && self.must_queue(id) {
             return self.hold(id, Event::Synced(id, life));
         }
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         if server.life != life {
             return;
         }
@@ -49,7 +49,7 @@ impl Engine<'_> {
         self.emit(Place::Node(id), Plain::Synced { records });
         let mut crashes_after = self.crash_within_release(id);
         while crashes_after != Some(0)
-            && let Some(output) = self.servers[place(id)].next_output()
+            && let Some(output) = self.servers[node_index(id)].next_output()
         {
             crashes_after = crashes_after.map(|outputs| outputs - 1);
             self.send(id, output);
@@ -65,7 +65,7 @@ impl Engine<'_> {
         if !self.is_up(id) {
             return;
         }
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let (synced, written) = (server.disk.synced, server.disk.written);
         let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.life).bits(1);
         let most = written - server.disk.unwritten;

@@ -13,7 +13,7 @@ use crate::assertion::{describe_input, inside_node, violation};
 use crate::cluster::{Cluster, Effect, Input, Packet, Payload, ReadBack, Response, TimerId, Turn};
 use crate::config::Config;
 use crate::draw::Draws;
-use crate::engine::place;
+use crate::engine::node_index;
 use crate::scenario::Predicates;
 use crate::simulation::{Disagreement, Workload};
 use crate::store::{Damage, Store};
@@ -163,7 +163,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
                 (None, &made)
             }
         };
-        let (node, effects) = (self.observed.nodes[place(id)].as_mut()?, &mut self.effects);
+        let (node, effects) = (self.observed.nodes[node_index(id)].as_mut()?, &mut self.effects);
         effects.seed_choices(*turn.choice_seed);
         effects.set_place(id);
         let view = inside_node(|| {
@@ -204,7 +204,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
 
     fn boot(&mut self, mut turn: Turn<'_>, wipes: u64) -> bool {
         let (id, clock, effects) = (turn.id, turn.clock, &mut self.effects);
-        let records = &mut self.records[place(id)];
+        let records = &mut self.records[node_index(id)];
         let crashed = records.crashed.take();
         effects.set_disk(wipes);
         effects.seed_choices(*turn.choice_seed);
@@ -229,9 +229,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
 
     fn join(&mut self, Turn { id, now: at, clock, stream, .. }: Turn<'_>) -> u64 {
         let (node, view) = self.booted.take().expect("the node has booted");
-        self.observed.nodes[place(id)] = Some(node);
+        self.observed.nodes[node_index(id)] = Some(node);
         let (number, effects, disk) =
-            (stream.number(), self.effects.as_slice(), &mut self.records[place(id)]);
+            (stream.number(), self.effects.as_slice(), &mut self.records[node_index(id)]);
         let records = disk.written();
         if let Some(hash) = stream.hash_of_step() {
             hash.booted(at, id, clock, records, effects.len());
@@ -256,7 +256,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
             }
             protocol::Effect::Persist(record) => {
                 hash.persists(&record);
-                self.records[place(id)].write(record);
+                self.records[node_index(id)].write(record);
                 Effect::Persist
             }
             protocol::Effect::SetTimer(timer, after) => {
@@ -292,24 +292,24 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     }
 
     fn crash(&mut self, id: NodeId, records: u64) {
-        self.records[place(id)].crash(self.observed.nodes[place(id)].take(), records);
+        self.records[node_index(id)].crash(self.observed.nodes[node_index(id)].take(), records);
     }
 
     fn forget_crashed(&mut self, id: NodeId) {
-        self.records[place(id)].crashed = None;
+        self.records[node_index(id)].crashed = None;
     }
 
     fn wipe(&mut self, id: NodeId) {
-        self.records[place(id)] = Records::default();
+        self.records[node_index(id)] = Records::default();
     }
 
     fn write_newest(&self, id: NodeId, store: &mut Store) {
-        let record = self.records[place(id)].newest();
+        let record = self.records[node_index(id)].newest();
         store.write(N::shortened(record).as_ref().unwrap_or(record));
     }
 
     fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage> {
-        self.records[place(id)].read_back(id, store, verified)
+        self.records[node_index(id)].read_back(id, store, verified)
     }
 
     fn copy(&mut self, payload: Payload) -> Payload {

@@ -49,11 +49,11 @@ pub use moves::{Moves, in_moves, in_repeating_moves};
 mod late_replies;
 pub use late_replies::{LostDisks, with_late_replies};
 
-mod fair_weather;
+mod liveness_phase;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `run_fault_free`")]
 pub use self::run_fault_free as in_fair_weather;
-pub use fair_weather::{Expected, run_fault_free};
+pub use liveness_phase::{Expected, run_fault_free};
 
 mod judge;
 pub use judge::{Counterexample, Judge, is_same, play};

@@ -10,10 +10,10 @@ use synod_teaching_sources::is_vacant;
 use crate::{
     Checkout, Error, Lab, Project, Result,
     checkout::Files,
+    commands::word,
     hints::NO_HINTS,
     open_labs::{self, Language},
     project::write_all,
-    verbs::word,
 };
 
 mod classroom;

@@ -51,5 +51,5 @@ mod schema;
 mod mutate;
 pub use mutate::{Mutation, mutate};
 
-mod verbs;
-pub use verbs::LabArgs;
+mod commands;
+pub use commands::LabArgs;

@@ -44,7 +44,7 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     sources.0.insert(MARK.into(), format!("{}\n", lab.name).into());
     sources.0.insert(".gitignore".into(), b"/synod-failures\n/target\n__pycache__\n".into());
     sources.write(folder)?;
-    let (shown, file) = (crate::verbs::word(folder), language.main_file());
+    let (shown, file) = (crate::commands::word(folder), language.main_file());
     let (command, first_run) = match checkout.is_installed {
         true => ("synod lab", ""),
         false => ("cargo lab", "The first run builds the judge, which takes a minute. "),

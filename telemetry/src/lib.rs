@@ -63,8 +63,8 @@ pub mod trace_file;
 mod narrator;
 pub use narrator::{Milestone, Narrator, Round, Story, Task, Turn, Verdict, first_word};
 
-mod tell;
-pub use tell::{TellError, Teller, tell};
+mod span_builder;
+pub use span_builder::{TellError, Teller, tell};
 mod rows;
 
 pub mod span;

@@ -214,7 +214,7 @@ impl<'a> HistoryReader<'a> {
             Change::Delete { count, .. } => *count = len.into(),
         }
         unknown.map_or(Ok(()), Err)?;
-        Ok(text.carry_out(&operation, None)?)
+        Ok(text.execute(&operation, None)?)
     }
 
     fn process(&self, number: ProcessId) -> Result<ProcessId, DecodeError> {

@@ -283,10 +283,10 @@ impl Text {
         if agent == Some(self.agent) && operation.after.saturating_add(operation.count()) > known.into() {
             return Err(TextError::ReplicaUsedTwice(self.replica));
         }
-        self.carry_out(operation, edits)
+        self.execute(operation, edits)
     }
 
-    pub(crate) fn carry_out(
+    pub(crate) fn execute(
         &mut self,
         operation: &Operation,
         edits: Option<&mut Vec<Edit>>,

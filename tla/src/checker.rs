@@ -14,7 +14,7 @@ use crate::{
 const WORK_BEFORE_TLC: u64 = 30_000_000;
 
 /// Checks a model from a spec directory.
-pub(crate) fn of_shelf(shelf: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
+pub(crate) fn of_spec_dir(shelf: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
     let by_tlc = || Ok(Report::new(Engine::Tlc, tlc::run(shelf, model)?));
     let by_the_crate = || Ok(Report::new(Engine::TlaChecker, unvetted::run(shelf, model)?));
     match options.engine {

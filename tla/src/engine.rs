@@ -31,7 +31,8 @@ impl Engine {
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not installed.
     pub fn run(self, shelf: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-        checker::of_shelf(shelf, model, &Options::default().engine(Some(self))).map(|report| report.outcome)
+        checker::of_spec_dir(shelf, model, &Options::default().engine(Some(self)))
+            .map(|report| report.outcome)
     }
 }
 

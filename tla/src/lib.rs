@@ -28,11 +28,11 @@
 mod error;
 pub use error::TlaError;
 
-mod shelf;
+mod spec_dir;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `SpecDir`")]
 pub use self::SpecDir as Shelf;
-pub use shelf::SpecDir;
+pub use spec_dir::SpecDir;
 
 mod model;
 pub use model::{Expected, Model, When};

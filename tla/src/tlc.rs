@@ -9,7 +9,7 @@ use std::{
 
 use crate::{
     Engine, Model, Module, Outcome, Report, SpecDir, TlaError, cfg, module::folder_of,
-    shelf::temporary_folder,
+    spec_dir::temporary_folder,
 };
 
 mod output;

@@ -49,7 +49,7 @@ mod snapshot;
 mod event;
 pub use event::SpannerEvent;
 
-mod words;
+mod display;
 
 mod watch;
 pub use watch::Watch;

@@ -2,7 +2,7 @@
 use crate::ci::{SCHEDULED_STEPS, STEPS, Step};
 
 #[derive(Debug)]
-pub(crate) enum Chore {
+pub(crate) enum Task {
     Help,
     List,
     Ci(Vec<&'static Step>),
@@ -14,24 +14,24 @@ pub(crate) enum Chore {
 }
 
 /// Parses the command line. The error is one sentence about what is wrong.
-pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Chore, String> {
+pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Task, String> {
     let arguments = arguments.into_iter().collect::<Vec<_>>();
     let words = arguments.iter().map(String::as_str).collect::<Vec<_>>();
     match words[..] {
         [] => Err("a task is required".into()),
-        ["mutants", ..] => Ok(Chore::Mutants(arguments[1..].to_vec())),
-        ["--help" | "-h" | "help", ..] | [_, "--help" | "-h"] => Ok(Chore::Help),
-        [verb @ ("run" | "sweep" | "check"), ..] => Ok(Chore::Synod {
+        ["mutants", ..] => Ok(Task::Mutants(arguments[1..].to_vec())),
+        ["--help" | "-h" | "help", ..] | [_, "--help" | "-h"] => Ok(Task::Help),
+        [verb @ ("run" | "sweep" | "check"), ..] => Ok(Task::Synod {
             verb: verb.into(),
             // The list of algorithms refuses an empty name, and tells the names that it knows.
             algorithm: arguments.get(1).cloned().unwrap_or_default(),
             arguments: arguments.iter().skip(2).cloned().collect(),
         }),
-        ["api"] => Ok(Chore::Api),
-        ["fix"] => Ok(Chore::Fix),
-        ["comparison"] => Ok(Chore::Comparison),
-        ["ci", "--list"] => Ok(Chore::List),
-        ["ci", ..] => select(&words[1..]).map(Chore::Ci),
+        ["api"] => Ok(Task::Api),
+        ["fix"] => Ok(Task::Fix),
+        ["comparison"] => Ok(Task::Comparison),
+        ["ci", "--list"] => Ok(Task::List),
+        ["ci", ..] => select(&words[1..]).map(Task::Ci),
         _ => Err(format!("`{}` is not a task", words.join(" "))),
     }
 }
@@ -71,11 +71,11 @@ fn step_names(list: Option<&str>) -> Result<Vec<&'static str>, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Chore, STEPS, parse};
+    use super::{STEPS, Task, parse};
 
     fn steps(line: &str) -> Vec<&'static str> {
         match parse(line.split(' ').map(str::to_owned)) {
-            Ok(Chore::Ci(steps)) => steps.into_iter().map(|step| step.name).collect(),
+            Ok(Task::Ci(steps)) => steps.into_iter().map(|step| step.name).collect(),
             other => panic!("`{line}` is {other:?}"),
         }
     }
@@ -105,9 +105,9 @@ mod tests {
     #[test]
     fn the_arguments_of_other_programs_are_passed_on() {
         let parsed = |line: &str| parse(line.split(' ').map(str::to_owned));
-        let Ok(Chore::Synod { verb, algorithm, arguments }) = parsed("sweep 2pc --help") else { panic!() };
+        let Ok(Task::Synod { verb, algorithm, arguments }) = parsed("sweep 2pc --help") else { panic!() };
         assert_eq!((&*verb, &*algorithm, arguments), ("sweep", "2pc", vec!["--help".to_owned()]));
-        assert!(matches!(parsed("mutants --help"), Ok(Chore::Mutants(rest)) if rest == ["--help"]));
+        assert!(matches!(parsed("mutants --help"), Ok(Task::Mutants(rest)) if rest == ["--help"]));
     }
 
     #[test]

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 use synod_xtask::algorithms::quick_program_with;
 
 use crate::{
-    command::{Missing, built_for_tests, cargo, must_hold, optimised, root, rustfmt_of_labs, target},
+    command::{Missing, built_for_tests, cargo, optimised, root, run_checked, rustfmt_of_labs, target},
     determinism, facade, labs, licences, one_build, projects,
 };
 
@@ -157,12 +157,12 @@ fn start_labs() -> Result<(Child, PathBuf)> {
 }
 
 fn fmt() -> Result<()> {
-    must_hold(&mut cargo("fmt --all --check"))?;
-    must_hold(rustfmt_of_labs()?.arg("--check"))
+    run_checked(&mut cargo("fmt --all --check"))?;
+    run_checked(rustfmt_of_labs()?.arg("--check"))
 }
 
 fn lock() -> Result<()> {
-    must_hold(cargo("metadata --locked --format-version 1").stdout(Stdio::null()))
+    run_checked(cargo("metadata --locked --format-version 1").stdout(Stdio::null()))
 }
 
 fn scripts() -> Result<()> {
@@ -170,34 +170,34 @@ fn scripts() -> Result<()> {
         let (tool, arguments) = line.split_once(' ').unwrap_or((line, ""));
         let has_tool = Command::new(tool).arg("--version").stdout(Stdio::null()).status();
         ensure!(has_tool.is_ok(), Missing("ruff or mypy; `pip install ruff mypy`, or use --skip scripts"));
-        must_hold(Command::new(tool).args(arguments.split(' ')).current_dir(root()))?;
+        run_checked(Command::new(tool).args(arguments.split(' ')).current_dir(root()))?;
     }
     let script = |name: &str| Command::new(root().join("scripts").join(name));
-    must_hold(&mut script("eslint"))?;
-    must_hold(Command::new("python3").args(["-B", "-m", "unittest"]).current_dir(root().join("scripts")))?;
-    must_hold(script("tables").args(["--check", "--synod"]).arg(built_for_tests("synod")?))
+    run_checked(&mut script("eslint"))?;
+    run_checked(Command::new("python3").args(["-B", "-m", "unittest"]).current_dir(root().join("scripts")))?;
+    run_checked(script("tables").args(["--check", "--synod"]).arg(built_for_tests("synod")?))
 }
 
 fn clippy() -> Result<()> {
     let features = "synod-teaching/grading-tests";
-    must_hold(&mut cargo(&format!(
+    run_checked(&mut cargo(&format!(
         "clippy --locked --workspace --all-targets --features {features} -- -D warnings"
     )))
 }
 
 fn test() -> Result<()> {
-    must_hold(&mut cargo("test --locked"))
+    run_checked(&mut cargo("test --locked"))
 }
 
 fn slow() -> Result<()> {
-    must_hold(&mut cargo("test --locked --no-fail-fast --tests -- --ignored"))
+    run_checked(&mut cargo("test --locked --no-fail-fast --tests -- --ignored"))
 }
 
 fn alone() -> Result<()> {
-    must_hold(&mut cargo("check --locked --package synod-protocol --package synod-raft"))?;
-    must_hold(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
+    run_checked(&mut cargo("check --locked --package synod-protocol --package synod-raft"))?;
+    run_checked(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
     let quick = quick_program_with("raft");
-    must_hold(&mut cargo(&format!("clippy --locked {quick} -- -D warnings")))?;
+    run_checked(&mut cargo(&format!("clippy --locked {quick} -- -D warnings")))?;
     // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the same build.
     for (subcommand, arguments, code) in [("spec", "2pc", 10), ("cluster", "raft --for 1s", 2)] {
         let mut synod =
@@ -213,7 +213,7 @@ fn alone() -> Result<()> {
 }
 
 fn doc() -> Result<()> {
-    must_hold(
+    run_checked(
         cargo("doc --locked --workspace --no-deps --features synod/library")
             .env("RUSTDOCFLAGS", "-D warnings"),
     )?;
@@ -222,21 +222,21 @@ fn doc() -> Result<()> {
 
 /// A sample builds the tests of one small crate. Sweeps are left out, because building `synod` in the copy takes minutes.
 fn mutants() -> Result<()> {
-    must_hold(Command::new(built_for_tests("synod-mutants")?).args(["--sample", "3"]))
+    run_checked(Command::new(built_for_tests("synod-mutants")?).args(["--sample", "3"]))
 }
 
 fn all_mutants() -> Result<()> {
-    must_hold(&mut Command::new(built_for_tests("synod-mutants")?))
+    run_checked(&mut Command::new(built_for_tests("synod-mutants")?))
 }
 
 fn api() -> Result<()> {
-    must_hold(&mut Command::new(built_for_tests("synod-api")?))
+    run_checked(&mut Command::new(built_for_tests("synod-api")?))
 }
 
 /// The small scopes are among the tests, and the large ones have a script of their own.
 fn check() -> Result<()> {
     for scope in ["joint", "medium", "medium-votes", "medium-sessions", "medium-reads"] {
-        must_hold(optimised("check raft --threads 2 --scope").arg(scope))?;
+        run_checked(optimised("check raft --threads 2 --scope").arg(scope))?;
     }
     Ok(())
 }
@@ -249,14 +249,14 @@ fn conform() -> Result<()> {
         command.args(line.split(' ')).current_dir(root());
         command
     };
-    must_hold(&mut synod("spec raft --cfg small_elections"))?;
-    must_hold(synod("run raft --seed 7 --ops 100 --whole --files trace --out").arg(&out))?;
-    must_hold(synod("conform raft").arg(out.join("trace.jsonl")))
+    run_checked(&mut synod("spec raft --cfg small_elections"))?;
+    run_checked(synod("run raft --seed 7 --ops 100 --whole --files trace --out").arg(&out))?;
+    run_checked(synod("conform raft").arg(out.join("trace.jsonl")))
 }
 
 fn torture() -> Result<()> {
     let mut synod = Command::new(built_for_tests("synod")?);
-    must_hold(
+    run_checked(
         synod.args(["torture", "raft", "--for=30s", "--rate=300", "--out"]).arg(target()?.join("torture")),
     )
 }
@@ -266,11 +266,13 @@ fn any_language() -> Result<()> {
         let has_tool = Command::new(tool).arg(argument).stdout(Stdio::null()).status();
         ensure!(has_tool.is_ok(), Missing("python3 or go; install them, or use --skip any-language"));
     }
-    must_hold(Command::new(root().join("scripts/any-language")).arg("--synod").arg(built_for_tests("synod")?))
+    run_checked(
+        Command::new(root().join("scripts/any-language")).arg("--synod").arg(built_for_tests("synod")?),
+    )
 }
 
 fn jaeger() -> Result<()> {
-    must_hold(Command::new(root().join("scripts/jaeger-e2e")).arg("--synod").arg(built_for_tests("synod")?))
+    run_checked(Command::new(root().join("scripts/jaeger-e2e")).arg("--synod").arg(built_for_tests("synod")?))
 }
 
 fn small_tlc() -> Result<()> {
@@ -287,7 +289,7 @@ fn tlc(arguments: &[&str]) -> Result<()> {
     let has_java = Command::new("java").arg("-version").stdout(Stdio::null()).stderr(Stdio::null()).status();
     ensure!(has_java.is_ok(), Missing("java, which runs TLC (any JDK from 11 on); or use --skip tlc"));
     let program = built_for_tests("tlc")?;
-    must_hold(
+    run_checked(
         Command::new(root().join("scripts/tlc"))
             .args(arguments)
             .env("SYNOD_TLC", program)

@@ -99,7 +99,7 @@ pub fn rustfmt_of_labs() -> Result<Command> {
 }
 
 /// Shows what the program prints, and fails if the program does.
-pub fn must_hold(command: &mut Command) -> Result<()> {
+pub fn run_checked(command: &mut Command) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot start {command:?}"))?;
     ensure!(status.success(), "{command:?} ended with {status}");
     Ok(())
@@ -127,6 +127,6 @@ pub fn target() -> Result<PathBuf> {
 /// Returns a program that plain `cargo test` builds: `synod`, `tlc`, `synod-mutants`. With `--package` or `--features`, Cargo would
 /// choose other features for the libraries, and compile most of them again.
 pub fn built_for_tests(program: &str) -> Result<PathBuf> {
-    must_hold(&mut cargo("test --locked --quiet --no-run"))?;
+    run_checked(&mut cargo("test --locked --quiet --no-run"))?;
     Ok(target()?.join("debug").join(program))
 }

@@ -3,7 +3,7 @@ use std::{fs, path::Path, process::Command};
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::command::{built_for_tests, cargo, must_hold, optimised, root, target};
+use crate::command::{built_for_tests, cargo, optimised, root, run_checked, target};
 
 /// These options give a run of Raft that has every kind of fault in it.
 const OPTIONS: &str = "--seed 7 --faults all";
@@ -38,7 +38,7 @@ fn trace(run: &mut Command, out: &Path) -> Result<Vec<u8>> {
         fs::remove_dir_all(out).with_context(|| format!("cannot empty {}", out.display()))?;
     }
     fs::create_dir_all(out).with_context(|| format!("cannot make {}", out.display()))?;
-    must_hold(run.arg("--out").arg(out))?;
+    run_checked(run.arg("--out").arg(out))?;
     let file = out.join("trace.jsonl");
     let bytes = fs::read(&file).with_context(|| format!("{run:?} left no {}", file.display()))?;
     ensure!(!bytes.is_empty(), "{run:?} left an empty {}", file.display());

@@ -3,20 +3,20 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use crate::command::{built_for_tests, cargo, must_hold, root, target};
+use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
 /// Every run of CI checks these labs. The slow tests grade `ping`.
 const FIXED_SET: &[&str] =
     &["raft-election", "raft-log", "raft-snapshots", "raft-tests", "raft-spec", "paxos", "two-phase-commit"];
 
 pub(crate) fn fixed_set() -> Result<()> {
-    must_hold(lab_check()?.args(FIXED_SET))
+    run_checked(lab_check()?.args(FIXED_SET))
 }
 
 /// Checks every lab, and grades the solutions in `teaching/tests/solutions`.
 pub(crate) fn all() -> Result<()> {
-    must_hold(&mut lab_check()?)?;
-    must_hold(&mut cargo(
+    run_checked(&mut lab_check()?)?;
+    run_checked(&mut cargo(
         "test --locked --package synod-teaching --features grading-tests --test it grading::",
     ))
 }

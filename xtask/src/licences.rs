@@ -3,7 +3,7 @@ use std::process::Stdio;
 
 use anyhow::{Result, ensure};
 
-use crate::command::{Missing, cargo, must_hold};
+use crate::command::{Missing, cargo, run_checked};
 
 pub(crate) fn run() -> Result<()> {
     let version = cargo("deny --version").stdout(Stdio::null()).stderr(Stdio::null()).status()?;
@@ -15,9 +15,9 @@ pub(crate) fn run() -> Result<()> {
     // registry does not reach. Everything else is known from the packages themselves.
     let reaches_advisories = cargo("deny fetch db").stderr(Stdio::null()).status()?.success();
     if reaches_advisories {
-        must_hold(&mut cargo("deny --locked check"))
+        run_checked(&mut cargo("deny --locked check"))
     } else {
         eprintln!("the advisory database is unreachable: advisories are NOT checked on this machine");
-        must_hold(&mut cargo("deny --locked check bans licenses sources"))
+        run_checked(&mut cargo("deny --locked check bans licenses sources"))
     }
 }

@@ -14,7 +14,7 @@ mod licences;
 mod one_build;
 mod projects;
 
-use arguments::Chore;
+use arguments::Task;
 
 const HELP: &str = "\
 The repository's development tasks.
@@ -43,41 +43,41 @@ run, sweep and check end with the exit code of `synod`.
 ";
 
 fn main() -> ExitCode {
-    let chore = match arguments::parse(std::env::args().skip(1)) {
-        Ok(chore) => chore,
+    let task = match arguments::parse(std::env::args().skip(1)) {
+        Ok(task) => task,
         Err(wrong) => {
             eprintln!("{wrong}\n\n{HELP}");
             return ExitCode::from(2);
         }
     };
-    command::exit(run(chore))
+    command::exit(run(task))
 }
 
-fn run(chore: Chore) -> Result<ExitCode> {
-    match chore {
-        Chore::Help => print!("{HELP}"),
-        Chore::List => {
+fn run(task: Task) -> Result<ExitCode> {
+    match task {
+        Task::Help => print!("{HELP}"),
+        Task::List => {
             let print = |step: &ci::Step| println!("{:12} {}", step.name, step.asks);
             ci::STEPS.iter().for_each(print);
             println!("\nWith --all, or by name:");
             ci::SCHEDULED_STEPS.iter().for_each(print);
         }
-        Chore::Ci(steps) => ci::run(&steps)?,
-        Chore::Synod { verb, algorithm, arguments } => {
+        Task::Ci(steps) => ci::run(&steps)?,
+        Task::Synod { verb, algorithm, arguments } => {
             let mut synod = Algorithms::read(command::root())?.synod(&verb, &algorithm, &arguments)?;
             return command::hand_over(&mut synod);
         }
-        Chore::Mutants(arguments) => {
+        Task::Mutants(arguments) => {
             let program = "--quiet --package synod-xtask --features mutants --bin synod-mutants";
             return command::hand_over(command::cargo_run(program).args(arguments));
         }
-        Chore::Api => {
+        Task::Api => {
             let program = "--quiet --package synod-xtask --features api --bin synod-api";
             return command::hand_over(&mut command::cargo_run(program));
         }
-        Chore::Fix => fix::run()?,
-        Chore::Comparison => {
-            command::must_hold(&mut command::cargo("run --release -p synod-cli -- compare --page docs"))?;
+        Task::Fix => fix::run()?,
+        Task::Comparison => {
+            command::run_checked(&mut command::cargo("run --release -p synod-cli -- compare --page docs"))?;
         }
     }
     Ok(ExitCode::SUCCESS)

@@ -4,7 +4,7 @@ use std::{fs, process::Command};
 
 use anyhow::{Context, Result};
 
-use crate::command::{built_for_tests, cargo, must_hold, root, target};
+use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
 /// The options of `synod new`, each with all features that such a project may turn on.
 const PROJECTS: [(&str, &str); 3] = [
@@ -22,11 +22,11 @@ pub(crate) fn run() -> Result<()> {
         for old in [&written, &moved].into_iter().filter(|old| old.exists()) {
             fs::remove_dir_all(old).with_context(|| format!("cannot remove {}", old.display()))?;
         }
-        must_hold(Command::new(&synod).arg("new").arg(&written).args(options.split(' ')))?;
+        run_checked(Command::new(&synod).arg("new").arg(&written).args(options.split(' ')))?;
         fs::rename(&written, &moved).context("cannot move the project")?;
         fs::copy(root().join("Cargo.lock"), moved.join("Cargo.lock")).context("cannot copy Cargo.lock")?;
         let mut check = cargo(&format!("check --all-targets --features {features} --target-dir"));
-        must_hold(check.arg(folder.join("target")).current_dir(&moved))?;
+        run_checked(check.arg(folder.join("target")).current_dir(&moved))?;
     }
     Ok(())
 }

@@ -18,4 +18,4 @@ mod refusals;
 mod script;
 mod two_commands;
 mod watch;
-mod words;
+mod display;

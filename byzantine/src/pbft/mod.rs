@@ -35,7 +35,7 @@ mod view_change;
 mod status;
 mod progress;
 mod watch;
-mod words;
+mod display;
 
 pub use config::Config;
 pub use event::{Event, Invalid};

@@ -10,7 +10,7 @@ use synod_protocol::{Answer, Caller, Message, NodeId, by_hand};
 pub(crate) type Server = Chain<Store>;
 pub(crate) type Wire = ChainMessage<Store>;
 pub(crate) type Envelope = by_hand::Envelope<Wire>;
-pub(crate) type Told = Answer<Output>;
+pub(crate) type ClientAnswer = Answer<Output>;
 
 pub(crate) struct Cluster {
     by_hand: by_hand::Cluster<Server, Watch<Store>>,
@@ -49,11 +49,11 @@ pub(crate) fn get(key: u64) -> Command {
 }
 
 /// The response to a get of a number.
-pub(crate) fn holds(value: i64) -> Told {
+pub(crate) fn holds(value: i64) -> ClientAnswer {
     Answer::Done(Output::Value(Some(Value::Number(value))))
 }
 
-pub(crate) fn done() -> Told {
+pub(crate) fn done() -> ClientAnswer {
     Answer::Done(Output::Done)
 }
 
@@ -120,7 +120,7 @@ impl Cluster {
     }
 
     /// Returns the responses to this call, from any server.
-    pub(crate) fn told_to(&self, caller: Caller) -> Vec<Told> {
+    pub(crate) fn told_to(&self, caller: Caller) -> Vec<ClientAnswer> {
         let same = |to: &Caller| (to.client, to.number) == (caller.client, caller.number);
         self.answers.iter().filter(|(to, _)| same(to)).map(|(_, answer)| answer.clone()).collect()
     }
@@ -129,7 +129,7 @@ impl Cluster {
 /// Actions of a test.
 impl Cluster {
     /// Makes a call, delivers all messages, and returns the responses.
-    pub(crate) fn ask(&mut self, via: u32, client: u32, number: u64, command: Command) -> Vec<Told> {
+    pub(crate) fn ask(&mut self, via: u32, client: u32, number: u64, command: Command) -> Vec<ClientAnswer> {
         let caller = self.call(via, client, number, command);
         self.deliver();
         self.told_to(caller)

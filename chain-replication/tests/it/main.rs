@@ -12,4 +12,4 @@ mod script;
 mod paper_craq;
 mod paper_failures;
 mod paper_updates;
-mod words;
+mod display;

@@ -67,7 +67,7 @@ fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
         }
         assert_eq!(names_in(&moved.join("synod/simulator")), ["Cargo.toml", "src"]);
         assert!(!moved.join("synod/simulator/src/store/tests.rs").exists());
-        assert!(!read_file(&moved, "synod/cli/verbs/src/verbs/new.rs").contains("#[test]"));
+        assert!(!read_file(&moved, "synod/cli/verbs/src/commands/new.rs").contains("#[test]"));
     }
 }
 

@@ -15,29 +15,30 @@ use synod_simulator::Config;
 use synod_telemetry::Detail;
 
 use crate::{
-    algorithms, conform, exit,
-    film::FilmOfFound,
-    spec,
-    suggestions::nearest,
-    verbs::{
+    algorithms,
+    commands::{
         man::{CompletionsArgs, ManArgs},
         new::NewArgs,
         trace::TraceArgs,
     },
+    conform, exit,
+    film::FilmOfFound,
+    spec,
+    suggestions::nearest,
 };
 #[cfg(feature = "algorithms")]
-use crate::{compare::CompareArgs, verbs::mapreduce::MapReduceArgs};
+use crate::{commands::mapreduce::MapReduceArgs, compare::CompareArgs};
 
 /// Deterministic simulation testing, fault injection and model checking for distributed algorithms.
 #[derive(Debug, Parser)]
 #[command(name = "synod", version, after_help = exit::HELP)]
 pub(crate) struct Cli {
     #[command(subcommand)]
-    pub verb: Option<Verb>,
+    pub verb: Option<CliCommand>,
 }
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Verb {
+pub(crate) enum CliCommand {
     /// Create a Rust project with an example algorithm and its simulation tests
     New(NewArgs),
     /// Simulate one cluster with fault injection, and check safety and liveness
@@ -49,12 +50,12 @@ pub(crate) enum Verb {
     /// Measure latency, messages and an algorithm's own numbers over the values of one setting
     Measure(MeasureArgs),
     /// Replay a saved counterexample, and inspect the nodes at any step
-    Replay(crate::verbs::replay::ReplayArgs),
+    Replay(crate::commands::replay::ReplayArgs),
 
     /// Step through a simulated cluster in a browser (an interactive debugger)
-    Play(crate::verbs::play::PlayArgs),
+    Play(crate::commands::play::PlayArgs),
     /// Minimise a counterexample, or the trace of a failing run
-    Shrink(crate::verbs::shrink::ShrinkArgs),
+    Shrink(crate::commands::shrink::ShrinkArgs),
     /// List or visualise the steps of a recorded run, or query their happens-before order
     Trace(TraceArgs),
     /// Check that simulated runs are deterministic
@@ -73,16 +74,16 @@ pub(crate) enum Verb {
     Maelstrom(synod_lab_maelstrom::command::MaelstromArgs),
     /// Analyse a Petri net: deadlocks, reachability, bounds, liveness and invariants
     #[cfg(feature = "formal")]
-    Net(crate::verbs::formal::net::NetArgs),
+    Net(crate::commands::formal::net::NetArgs),
     /// Step processes of the π-calculus, find deadlocks, and decide bisimilarity
     #[cfg(feature = "formal")]
-    Pi(crate::verbs::formal::pi::PiArgs),
+    Pi(crate::commands::formal::pi::PiArgs),
     /// Start, test and grade the course labs (programming exercises)
     #[cfg(feature = "algorithms")]
-    Lab(crate::verbs::lab::LabArgs),
+    Lab(crate::commands::lab::LabArgs),
     #[cfg(feature = "nodes")]
     #[command(flatten)]
-    Nodes(crate::nodes::Verb),
+    Nodes(crate::nodes::CliCommand),
     /// Model-check TLA+ specs: Synod's or your own
     Spec(spec::SpecArgs),
     /// Validate a recorded trace against its TLA+ spec

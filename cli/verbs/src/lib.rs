@@ -36,10 +36,10 @@ mod nodes;
 mod plot;
 mod signals;
 mod spec;
-mod verbs;
+mod commands;
 
 pub use algorithms::Repository;
-use args::{Cli, Verb};
+use args::{Cli, CliCommand};
 use exit::Exit;
 use failure::Failure;
 
@@ -78,7 +78,7 @@ fn exit_code() -> ExitCode {
         let words = env::args_os().skip(2).collect();
         return synod_lab_maelstrom::command::main(&format!("{} maelstrom", program()), words).into();
     }
-    carry_out().into()
+    execute().into()
 }
 
 /// Returns the cause if the panic came from a failed `println!`, for instance on a full disk. Such a panic is not a bug.
@@ -86,14 +86,14 @@ fn unprintable(payload: &(dyn Any + Send)) -> Option<&str> {
     payload.downcast_ref::<String>()?.strip_prefix("failed printing to ")
 }
 
-fn carry_out() -> Exit {
+fn execute() -> Exit {
     let words: Vec<String> = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     if let Some(what) = suggestions::instead(&words) {
         eprintln!("error: {what}");
         return Exit::Usage;
     }
     #[cfg(feature = "algorithms")]
-    let typed = match verbs::mapreduce::typed(env::args_os()) {
+    let typed = match commands::mapreduce::typed(env::args_os()) {
         Ok(typed) => typed,
         Err(what) => {
             eprintln!("error: {what}");
@@ -120,35 +120,37 @@ fn carry_out() -> Exit {
         return Exit::Holds;
     };
     let result = match verb {
-        Verb::New(args) => verbs::new::new(&args),
-        Verb::Run(args) => verbs::run::run(args),
-        Verb::Lin(args) => lin::lin(&args),
-        Verb::Sweep(args) => verbs::sweep::sweep(args),
-        Verb::Measure(args) => verbs::measure::measure(&args),
-        Verb::Replay(args) => verbs::replay::replay(args),
-        Verb::Play(args) => verbs::play::play(&args),
-        Verb::Shrink(args) => verbs::shrink::shrink(args),
-        Verb::Trace(args) => verbs::trace::trace(&args),
-        Verb::Doctor(args) => verbs::doctor::doctor(args),
-        Verb::Check(args) => verbs::check::check(args),
+        CliCommand::New(args) => commands::new::new(&args),
+        CliCommand::Run(args) => commands::run::run(args),
+        CliCommand::Lin(args) => lin::lin(&args),
+        CliCommand::Sweep(args) => commands::sweep::sweep(args),
+        CliCommand::Measure(args) => commands::measure::measure(&args),
+        CliCommand::Replay(args) => commands::replay::replay(args),
+        CliCommand::Play(args) => commands::play::play(&args),
+        CliCommand::Shrink(args) => commands::shrink::shrink(args),
+        CliCommand::Trace(args) => commands::trace::trace(&args),
+        CliCommand::Doctor(args) => commands::doctor::doctor(args),
+        CliCommand::Check(args) => commands::check::check(args),
         #[cfg(feature = "algorithms")]
-        Verb::Compare(args) => compare::compare(&args),
+        CliCommand::Compare(args) => compare::compare(&args),
         #[cfg(feature = "algorithms")]
-        Verb::MapReduce(args) => verbs::mapreduce::mapreduce(&args),
+        CliCommand::MapReduce(args) => commands::mapreduce::mapreduce(&args),
         #[cfg(feature = "formal")]
-        Verb::Net(args) => verbs::formal::net::net(&args),
+        CliCommand::Net(args) => commands::formal::net::net(&args),
         #[cfg(feature = "formal")]
-        Verb::Pi(args) => verbs::formal::pi::pi(&args),
+        CliCommand::Pi(args) => commands::formal::pi::pi(&args),
         #[cfg(feature = "algorithms")]
-        Verb::Maelstrom(_) => Err(Failure::usage(anyhow::anyhow!("`maelstrom` must be the first argument"))),
+        CliCommand::Maelstrom(_) => {
+            Err(Failure::usage(anyhow::anyhow!("`maelstrom` must be the first argument")))
+        }
         #[cfg(feature = "algorithms")]
-        Verb::Lab(args) => verbs::lab::lab(&args),
+        CliCommand::Lab(args) => commands::lab::lab(&args),
         #[cfg(feature = "nodes")]
-        Verb::Nodes(verb) => nodes::carry_out(verb),
-        Verb::Spec(args) => spec::spec(&args),
-        Verb::Conform(args) => conform::conform(&args),
-        Verb::Completions(args) => verbs::man::completions(&args),
-        Verb::Man(args) => verbs::man::man(&args),
+        CliCommand::Nodes(verb) => nodes::execute(verb),
+        CliCommand::Spec(args) => spec::spec(&args),
+        CliCommand::Conform(args) => conform::conform(&args),
+        CliCommand::Completions(args) => commands::man::completions(&args),
+        CliCommand::Man(args) => commands::man::man(&args),
     };
     result.unwrap_or_else(|Failure { exit, error }| {
         eprintln!("error: {}", failure::told(&error));

@@ -22,7 +22,7 @@ use synod_linearizability::{Format, Options, outcomes::Tally, transactions::Tran
 use anstream::{eprintln, print, println};
 
 use self::{consistency::RequestedModel, refusal::Refusal};
-use crate::{args::LinArgs, exit::Exit, failure::Failure, verbs::progress_bar};
+use crate::{args::LinArgs, commands::progress_bar, exit::Exit, failure::Failure};
 
 /// Checks each file, and prints the verdicts.
 pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
@@ -54,7 +54,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
             first.path.display()
         );
     }
-    for Judged { path, judgement, notes: Notes { unread_columns, .. } } in &judged {
+    for FileResult { path, judgement, notes: Notes { unread_columns, .. } } in &judged {
         if !unread_columns.is_empty() && !matches!(judgement, Err(Refusal::MayBeKey(_))) {
             let (path, columns) = (path.display(), unread_columns.join(", "));
             eprintln!(
@@ -62,7 +62,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
             );
         }
     }
-    for Judged { path, judgement, .. } in &judged {
+    for FileResult { path, judgement, .. } in &judged {
         let remarks = match judgement {
             Ok(Subject::Operations(found)) => &found.remarks,
             Ok(Subject::Transactions(found)) => &found.remarks,
@@ -70,7 +70,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
         };
         remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
     }
-    if let (Some(page), [Judged { judgement: Ok(Subject::Operations(found)), .. }]) =
+    if let (Some(page), [FileResult { judgement: Ok(Subject::Operations(found)), .. }]) =
         (&args.html, &judged[..])
         && found.has_page()
     {
@@ -81,7 +81,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
 
 /// One file and its result.
 #[derive(Debug)]
-struct Judged {
+struct FileResult {
     path: PathBuf,
     judgement: Result<Subject, Refusal>,
     notes: Notes,
@@ -106,7 +106,7 @@ enum Subject {
 }
 
 /// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a file is done.
-fn judge(args: &LinArgs) -> Vec<Judged> {
+fn judge(args: &LinArgs) -> Vec<FileResult> {
     let template = "{bar:30} {pos} of {len} histories, {msg}, eta {eta}";
     let bar =
         if args.json { ProgressBar::hidden() } else { progress_bar(Some(args.files.len() as u64), template) };
@@ -115,7 +115,7 @@ fn judge(args: &LinArgs) -> Vec<Judged> {
         let options = bounds(args);
         let mut notes = Notes::default();
         let judgement = judge_file(path, args, &options, &mut notes);
-        let mut judged = Judged { path: path.clone(), judgement, notes };
+        let mut judged = FileResult { path: path.clone(), judgement, notes };
         if args.json {
             judged.ask_for_more(args, &options);
         } else {
@@ -216,7 +216,7 @@ fn judge_transactions(
     transactions::Judgement::of(text, model, initial, keys::declared(args), options)
 }
 
-impl Judged {
+impl FileResult {
     /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not wait for these.
     fn tell(&mut self, args: &LinArgs, options: &Options) {
         let path = self.path.display();
@@ -282,13 +282,13 @@ impl Judged {
 }
 
 /// Returns the results as one JSON document. Operations are numbered from 0 in the order of the file.
-fn json(judged: &[Judged]) -> Value {
-    json!({ "schema": "synod.lin/1", "files": judged.iter().map(Judged::json).collect::<Vec<_>>() })
+fn json(judged: &[FileResult]) -> Value {
+    json!({ "schema": "synod.lin/1", "files": judged.iter().map(FileResult::json).collect::<Vec<_>>() })
 }
 
 /// Returns the worst exit code: a violation, then a file that could not be checked, then an undecided one.
-fn exit(judged: &[Judged]) -> Exit {
+fn exit(judged: &[FileResult]) -> Exit {
     let worst_first = [Exit::Violated, Exit::Usage, Exit::Environment, Exit::Inconclusive];
-    let exits: Vec<Exit> = judged.iter().map(Judged::exit).collect();
+    let exits: Vec<Exit> = judged.iter().map(FileResult::exit).collect();
     worst_first.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Holds)
 }

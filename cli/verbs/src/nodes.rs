@@ -29,7 +29,7 @@ mod recovery;
 mod files;
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Verb {
+pub(crate) enum CliCommand {
     /// Start a cluster of real processes on this machine, and show its status until Ctrl-C
     #[cfg(unix)]
     Cluster(cluster::ClusterArgs),
@@ -50,18 +50,18 @@ pub(crate) enum Verb {
     Merge(files::MergeArgs),
 }
 
-pub(crate) fn carry_out(verb: Verb) -> Result<Exit, Failure> {
+pub(crate) fn execute(verb: CliCommand) -> Result<Exit, Failure> {
     match verb {
         #[cfg(unix)]
-        Verb::Cluster(args) => cluster::cluster(&args),
-        Verb::Node(args) => node::node(args),
-        Verb::Kv(args) => client::kv(args),
-        Verb::Call(args) => client::call(&args),
-        Verb::Admin(args) => admin::admin(args),
+        CliCommand::Cluster(args) => cluster::cluster(&args),
+        CliCommand::Node(args) => node::node(args),
+        CliCommand::Kv(args) => client::kv(args),
+        CliCommand::Call(args) => client::call(&args),
+        CliCommand::Admin(args) => admin::admin(args),
         #[cfg(unix)]
-        Verb::Torture(args) => torture::torture(&args),
-        Verb::Certs(args) => files::certs(&args),
-        Verb::Merge(args) => files::merge_folder(&args.folder),
+        CliCommand::Torture(args) => torture::torture(&args),
+        CliCommand::Certs(args) => files::certs(&args),
+        CliCommand::Merge(args) => files::merge_folder(&args.folder),
     }
 }
 

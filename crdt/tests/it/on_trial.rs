@@ -26,7 +26,7 @@ fn counted<'a, Op>(
 impl OnTrial for GCounter {
     type Op = u8;
     type Reading = u128;
-    fn carry_out(&mut self, replica: ProcessId, by: &u8) -> Self {
+    fn execute(&mut self, replica: ProcessId, by: &u8) -> Self {
         self.increment(replica, u64::from(*by)).expect(GOOD)
     }
     fn read(&self) -> u128 {
@@ -40,7 +40,7 @@ impl OnTrial for GCounter {
 impl OnTrial for PnCounter {
     type Op = i8;
     type Reading = i128;
-    fn carry_out(&mut self, replica: ProcessId, by: &i8) -> Self {
+    fn execute(&mut self, replica: ProcessId, by: &i8) -> Self {
         self.add(replica, i64::from(*by)).expect(GOOD)
     }
     fn read(&self) -> i128 {
@@ -54,7 +54,7 @@ impl OnTrial for PnCounter {
 impl OnTrial for BTreeSet<u8> {
     type Op = u8;
     type Reading = BTreeSet<u8>;
-    fn carry_out(&mut self, _: ProcessId, element: &u8) -> Self {
+    fn execute(&mut self, _: ProcessId, element: &u8) -> Self {
         self.insert(*element);
         BTreeSet::from([*element])
     }
@@ -83,7 +83,7 @@ impl SetOp {
 impl OnTrial for TwoPhaseSet<u8> {
     type Op = SetOp;
     type Reading = BTreeSet<u8>;
-    fn carry_out(&mut self, _: ProcessId, op: &SetOp) -> Self {
+    fn execute(&mut self, _: ProcessId, op: &SetOp) -> Self {
         match *op {
             Add(element) => self.add(element),
             Remove(element) => self.remove(element),
@@ -102,7 +102,7 @@ impl OnTrial for TwoPhaseSet<u8> {
 impl OnTrial for Causal<AddWinsSet<u8>> {
     type Op = SetOp;
     type Reading = BTreeSet<u8>;
-    fn carry_out(&mut self, replica: ProcessId, op: &SetOp) -> Self {
+    fn execute(&mut self, replica: ProcessId, op: &SetOp) -> Self {
         let change = |set: &AddWinsSet<u8>, dot| match op {
             Add(element) => set.add(*element, dot),
             Remove(element) => set.remove(element),
@@ -126,7 +126,7 @@ impl OnTrial for Causal<AddWinsSet<u8>> {
 impl OnTrial for Causal<RemoveWinsSet<u8>> {
     type Op = SetOp;
     type Reading = BTreeSet<u8>;
-    fn carry_out(&mut self, replica: ProcessId, op: &SetOp) -> Self {
+    fn execute(&mut self, replica: ProcessId, op: &SetOp) -> Self {
         let change = |set: &RemoveWinsSet<u8>, dot| match op {
             Add(element) => set.add(*element, dot),
             Remove(element) => set.remove(*element, dot),
@@ -150,7 +150,7 @@ impl OnTrial for Causal<RemoveWinsSet<u8>> {
 impl OnTrial for LastWriterWins<u8> {
     type Op = u8;
     type Reading = Option<u8>;
-    fn carry_out(&mut self, replica: ProcessId, value: &u8) -> Self {
+    fn execute(&mut self, replica: ProcessId, value: &u8) -> Self {
         self.write(replica, *value).expect(GOOD)
     }
     fn read(&self) -> Option<u8> {
@@ -165,7 +165,7 @@ impl OnTrial for Causal<MultiValueRegister<u8>> {
     type Op = u8;
     /// By value, with how often it was written at the same time.
     type Reading = BTreeMap<u8, usize>;
-    fn carry_out(&mut self, replica: ProcessId, value: &u8) -> Self {
+    fn execute(&mut self, replica: ProcessId, value: &u8) -> Self {
         self.update(replica, |register, dot| register.write(*value, dot)).expect(GOOD)
     }
     fn read(&self) -> BTreeMap<u8, usize> {
@@ -189,7 +189,7 @@ fn tally<T: Ord>(values: impl Iterator<Item = T>) -> BTreeMap<T, usize> {
 impl OnTrial for Causal<EnableWinsFlag> {
     type Op = bool;
     type Reading = bool;
-    fn carry_out(&mut self, replica: ProcessId, enables: &bool) -> Self {
+    fn execute(&mut self, replica: ProcessId, enables: &bool) -> Self {
         self.update(replica, |flag, dot| if *enables { flag.enable(dot) } else { flag.disable() })
             .expect(GOOD)
     }
@@ -207,7 +207,7 @@ impl OnTrial for Causal<EnableWinsFlag> {
 impl OnTrial for Causal<DisableWinsFlag> {
     type Op = bool;
     type Reading = bool;
-    fn carry_out(&mut self, replica: ProcessId, enables: &bool) -> Self {
+    fn execute(&mut self, replica: ProcessId, enables: &bool) -> Self {
         self.update(replica, |flag, dot| if *enables { flag.enable() } else { flag.disable(dot) })
             .expect(GOOD)
     }
@@ -235,7 +235,7 @@ pub(crate) enum MapOp {
 impl OnTrial for Causal<Nested> {
     type Op = MapOp;
     type Reading = BTreeMap<(u8, u8, u8), usize>;
-    fn carry_out(&mut self, replica: ProcessId, op: &MapOp) -> Self {
+    fn execute(&mut self, replica: ProcessId, op: &MapOp) -> Self {
         let change = |map: &Nested, dot| match *op {
             MapOp::Write(outer, inner, value) => {
                 map.update(outer, |map| map.update(inner, |register| register.write(value, dot)))
@@ -270,7 +270,7 @@ impl OnTrial for Causal<Nested> {
 impl OnTrial for MovableTree<u8, ()> {
     type Op = (u8, u8);
     type Reading = BTreeMap<u8, u8>;
-    fn carry_out(&mut self, replica: ProcessId, (child, parent): &(u8, u8)) -> Self {
+    fn execute(&mut self, replica: ProcessId, (child, parent): &(u8, u8)) -> Self {
         self.put(replica, *child, *parent, ()).expect(GOOD)
     }
     fn read(&self) -> BTreeMap<u8, u8> {
@@ -311,7 +311,7 @@ impl<R: Rule> OnTrial for Sequence<u8, R> {
     type Op = ListOp;
     type Reading = ();
     const DELTAS_NEED_THEIR_CAUSES: bool = true;
-    fn carry_out(&mut self, replica: ProcessId, op: &ListOp) -> Self {
+    fn execute(&mut self, replica: ProcessId, op: &ListOp) -> Self {
         let at = |share: u8, places: usize| usize::from(share) * places / 256;
         let mut expected: Vec<u8> = self.iter().copied().collect();
         let delta = match *op {

@@ -67,7 +67,7 @@ impl OnTrial for Causal<Settings> {
     type Op = Setting;
     type Reading = BTreeMap<u8, u8>;
 
-    fn carry_out(&mut self, replica: ProcessId, op: &Setting) -> Self {
+    fn execute(&mut self, replica: ProcessId, op: &Setting) -> Self {
         let change = |settings: &Settings, dot| match *op {
             Setting::Write(name, value, time) => {
                 settings.update(name, |register| register.write_now(value, dot, Timestamp(time)))

@@ -14,7 +14,7 @@ pub(crate) trait OnTrial: Lattice + Debug + Serialize + DeserializeOwned {
     type Reading: PartialEq + Debug;
 
     /// Makes the update as this replica, and returns its delta.
-    fn carry_out(&mut self, replica: ProcessId, op: &Self::Op) -> Self;
+    fn execute(&mut self, replica: ProcessId, op: &Self::Op) -> Self;
     fn read(&self) -> Self::Reading;
 
     /// Does this update replace or remove what the earlier one put there, if it has seen that?
@@ -112,7 +112,7 @@ pub(crate) fn check<T: OnTrial>(steps: Vec<Step<T::Op>>) -> Result<(), TestCaseE
         match step {
             Step::Update { replica, op } => {
                 let id = ProcessId(replica as u64 + 1);
-                let delta = states[replica].carry_out(id, &op);
+                let delta = states[replica].execute(id, &op);
                 prop_assert_eq!(&joined(&before, &delta), &states[replica], "an update joins its delta");
                 deltas.push(delta);
                 let seen = &arrived[replica];

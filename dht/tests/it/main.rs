@@ -4,7 +4,7 @@ use synod_protocol::{Answer, by_hand};
 
 mod ring;
 mod store;
-mod nonsense;
+mod bad_input;
 
 type Cluster = by_hand::Cluster<Chord, Watch>;
 

@@ -2,4 +2,4 @@
 mod rumour;
 mod swim;
 mod phi;
-mod nonsense;
+mod bad_input;

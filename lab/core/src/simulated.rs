@@ -34,8 +34,8 @@ pub use byzantine::{Byzantine, Compose, Parts};
 mod setup;
 pub(crate) use setup::{described, facing, load};
 pub use setup::{scenario, simulate, simulation, simulation_of};
-mod usual;
-pub use usual::RunDefaults;
+mod defaults;
+pub use defaults::RunDefaults;
 
 type RequestOf<A> = <<A as Algorithm>::Node as Node>::Request;
 type ResponseOf<A> = <<A as Algorithm>::Node as Node>::Response;

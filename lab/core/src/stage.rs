@@ -41,7 +41,7 @@ pub(crate) fn scene<A: Simulated>(
     if let (Course::Timed(config), 1..) = (&played.course, go_on.most) {
         return untimed::actions::<A>(config, judge.config(played.nodes), go_on.most as u64);
     }
-    let tape = Tape(Writer::new(trace, &header(A::NAME, played)).ok());
+    let tape = TraceSink(Writer::new(trace, &header(A::NAME, played)).ok());
     let observers = RefCell::new((tape, watch::<A>()));
     if let Course::Timed(config) = &played.course {
         // The debugger cannot steer a timed run, so it is simulated as it was found.
@@ -72,9 +72,9 @@ fn header(algorithm: &str, played: &Counterexample) -> Header {
         .with_liars(&played.liars())
 }
 
-struct Tape<'a>(Option<Writer<&'a mut dyn Write>>);
+struct TraceSink<'a>(Option<Writer<&'a mut dyn Write>>);
 
-impl<N: Node> Observer<N> for Tape<'_> {
+impl<N: Node> Observer<N> for TraceSink<'_> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let Some(writer) = &mut self.0 else { return Ok(()) };
         // A sink that has seen enough refuses the next step, and an observer can end a run only by a violation.

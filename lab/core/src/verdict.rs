@@ -76,7 +76,7 @@ impl Ended {
             None => (outcome.violation.clone(), false),
             Some(Clients::Unexplained(violation)) => (Some(violation), false),
             Some(history) => (
-                too_late::<A>(&outcome.liveness, &outcome.calls, outcome.end),
+                liveness_violation::<A>(&outcome.liveness, &outcome.calls, outcome.end),
                 matches!(history, Clients::Undecided)
                     || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
                     || end.stopped.is_some(),
@@ -97,7 +97,7 @@ impl Ended {
 }
 
 /// Returns the violation of liveness or termination, if any.
-fn too_late<A: Simulated>(
+fn liveness_violation<A: Simulated>(
     liveness: &Liveness,
     calls: &[ClientCall<A::Node>],
     end: Time,
@@ -256,7 +256,7 @@ impl<A: Simulated> Judge<A> {
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
         let (liveness, done) = run_fault_free(world, &expected);
-        let late = || too_late::<A>(&liveness, world.calls(), world.now());
+        let late = || liveness_violation::<A>(&liveness, world.calls(), world.now());
         (world.violation().cloned().or_else(late), done)
     }
 }

@@ -1,13 +1,13 @@
 //! `latency.svg`: the latency of each call over the whole run, with the faults and the violation.
 use std::{collections::BTreeSet, io, time::Duration};
 
-use crate::{Action, Judged, Outcome, Test};
+use crate::{Action, CheckedRun, Outcome, Test};
 
 /// The frame has the legend, and a plot from (60, 330) that is 900 wide. Its latency begins at 0.1 ms, and grows tenfold every 50 up.
 const FRAME: &str = include_str!("chart.svg");
 
-pub(crate) fn write(test: &Test, judged: &Judged, out: &mut dyn io::Write) -> io::Result<()> {
-    let Judged { plan, run, .. } = judged;
+pub(crate) fn write(test: &Test, judged: &CheckedRun, out: &mut dyn io::Write) -> io::Result<()> {
+    let CheckedRun { plan, run, .. } = judged;
     let x = |at: Duration| 60 + (900.0 * at.div_duration_f64(run.length).min(1.0)) as u32;
     write!(out, "{}", FRAME.trim_end().trim_end_matches("</svg>"))?;
     // The timeline marks its current step in this rectangle.

@@ -6,7 +6,7 @@ mod steps;
 mod clients;
 mod model;
 mod ending;
-mod story;
+mod display;
 
 use std::{collections::HashMap, path::Path};
 
@@ -149,7 +149,7 @@ impl Test {
         }
         checked.warnings = clients.doubts.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
         if let Some(counterexample) = &found.counterexample {
-            checked.path = story::tell(&steps, &scripts, &counterexample.actions);
+            checked.path = display::tell(&steps, &scripts, &counterexample.actions);
             checked.ending = counterexample.violation.story.lines().map(str::to_owned).collect();
         }
         let property = found.counterexample.as_ref().map(|found| &*found.violation.property);

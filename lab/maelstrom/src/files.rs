@@ -15,7 +15,7 @@ use synod_telemetry::{
 };
 
 use crate::{
-    Judged, Outcome, Test, Verdict, chart,
+    CheckedRun, Outcome, Test, Verdict, chart,
     message::brief,
     trace::{InBrief, Names, Trace},
 };
@@ -77,7 +77,7 @@ fn cannot_write(path: &Path, error: &io::Error) -> io::Error {
 
 pub(crate) fn write(
     test: &Test,
-    judged @ Judged { plan, run, findings, verdict, .. }: &Judged,
+    judged @ CheckedRun { plan, run, findings, verdict, .. }: &CheckedRun,
     folder: &Path,
 ) -> io::Result<()> {
     let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, chart_file, _] = FILES;

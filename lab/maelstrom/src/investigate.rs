@@ -14,7 +14,7 @@ use crate::{
 
 /// A run with its verdict.
 #[derive(Debug)]
-pub struct Judged {
+pub struct CheckedRun {
     /// The plan that was played.
     pub plan: Plan,
     /// The run of the plan.
@@ -46,18 +46,18 @@ pub struct Report {
     /// Why that mode was chosen.
     pub why: String,
     /// The run of the whole plan.
-    pub first: Judged,
+    pub first: CheckedRun,
     /// The real time that this run took, with its check.
     pub took: Duration,
     /// The result of the second run, if the first one failed in virtual time.
     pub repeated: Option<Repeated>,
     /// A smaller run that fails in the same way.
-    pub shrunk: Option<Judged>,
+    pub shrunk: Option<CheckedRun>,
     /// The folder with the files.
     pub folder: Option<PathBuf>,
 }
 
-impl Judged {
+impl CheckedRun {
     /// Returns the time of the last reply to the calls that show the first violation. Timeouts count only if there is no reply.
     pub(crate) fn violated_at(&self) -> Option<Duration> {
         let calls = self.findings.violations.first()?.calls.iter();
@@ -147,7 +147,7 @@ impl Test {
         start: Option<Start<'_>>,
         folder: Option<&Path>,
         progress: &dyn Fn(&str),
-    ) -> io::Result<Judged> {
+    ) -> io::Result<CheckedRun> {
         let logs = folder.map(files::prepare).transpose()?;
         let running = |second| progress(&format!("running: {second} s"));
         let run =
@@ -163,7 +163,7 @@ impl Test {
         is_real: bool,
         folder: Option<&Path>,
         progress: &dyn Fn(&str),
-    ) -> io::Result<Judged> {
+    ) -> io::Result<CheckedRun> {
         progress("checking");
         let (verdict, mut findings) = self.judge(&run);
         let jumps = |action: &Action| matches!(action, Action::Fault(Fault::Clock(..), _));
@@ -174,7 +174,7 @@ impl Test {
         let log =
             run.broken.as_ref().zip(logs).map(|(it, logs)| logs.join(format!("{}.log", self.nodes[it.node])));
         let stderr = log.map(|log| files::last_lines(&log)).unwrap_or_default();
-        let judged = Judged { plan: plan.clone(), run, verdict, findings, stderr };
+        let judged = CheckedRun { plan: plan.clone(), run, verdict, findings, stderr };
         if let Some(folder) = folder {
             progress("writing files");
             files::write(self, &judged, folder)?;
@@ -201,7 +201,7 @@ impl Test {
             let run = self.run(plan, start, logs, &|_| {});
             let _ = logs.map(fs::remove_dir_all);
             let (verdict, findings) = self.judge(&run);
-            Judged { plan: plan.clone(), run, verdict, findings, stderr: Vec::new() }
+            CheckedRun { plan: plan.clone(), run, verdict, findings, stderr: Vec::new() }
         };
         // The verdict must not be lost if the user interrupts the shrinking.
         if let Some(folder) = &report.folder {

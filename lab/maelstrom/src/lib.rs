@@ -39,7 +39,9 @@ pub use call::{Call, Outcome};
 pub use engine::scripted::{Held, Scripted};
 pub use engine::{Broken, Run, Traffic};
 pub use host::{Mode, Start};
-pub use investigate::{Judged, Repeated, Report};
+/// The released name of [`CheckedRun`].
+pub use investigate::CheckedRun as Judged;
+pub use investigate::{CheckedRun, Repeated, Report};
 pub use nemesis::{Fault, Nemesis};
 pub use network::Latency;
 pub use plan::{Action, Plan, Planned};

@@ -1,7 +1,7 @@
 //! Gives each property of a test a verdict of its own.
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
-use crate::{Findings, Judged, Test};
+use crate::{CheckedRun, Findings, Test};
 
 const WELL_FORMED: &str = "Well-Formed Replies";
 const EVERY_REPLY: &str = "Every Request Is Answered";
@@ -45,7 +45,7 @@ impl Test {
     }
 }
 
-impl Judged {
+impl CheckedRun {
     /// Returns the verdict on each property of the test.
     pub fn verdicts(&self, test: &Test) -> Verdicts {
         let Findings { violations, unknown, .. } = &self.findings;

@@ -6,7 +6,7 @@ use synod_lab_programs::Stopped;
 use synod_protocol::fault::FaultEvent;
 
 use crate::{
-    Broken, Finding, Judged, Mode, Repeated, Report, Test, Verdict, files,
+    Broken, CheckedRun, Finding, Mode, Repeated, Report, Test, Verdict, files,
     message::brief,
     verdict::{outcomes, quantiles},
 };
@@ -14,7 +14,7 @@ use crate::{
 /// A shrunk run is listed in full if it has at most this many calls and faults.
 const MAX_LISTED: usize = 40;
 
-impl Judged {
+impl CheckedRun {
     /// Returns the messages between servers, services included, for each request of a client.
     pub fn messages_per_operation(&self) -> f64 {
         self.run.traffic.servers as f64 / self.run.calls.len().max(1) as f64
@@ -149,7 +149,7 @@ fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
     format!("{node} {why}{remedy}").replace(char::is_control, " ")
 }
 
-fn in_words(quantiles: &Value) -> String {
+fn describe(quantiles: &Value) -> String {
     let part = |(name, key): (&str, &str)| format!("{name} {} ms", quantiles[key].as_f64().unwrap_or(0.0));
     [("median", "median"), ("95 %", "p95"), ("99 %", "p99"), ("max", "max")].map(part).join(", ")
 }
@@ -187,9 +187,9 @@ impl Report {
             }
             let (messages, each) = (first.run.traffic.servers, first.messages_per_operation());
             line("messages", &format!("{messages} between servers, {each:.2} per operation"));
-            line("latency", &in_words(&first.latencies()));
+            line("latency", &describe(&first.latencies()));
             if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
-                line("stable", &in_words(stable));
+                line("stable", &describe(stable));
             }
         }
         let verdicts = first.verdicts(test);

@@ -19,7 +19,7 @@ pub enum Timing {
 
 /// Every message takes some time, so that nodes which answer each other for ever cannot stop the virtual clock.
 const FIXED_HOP: Duration = Duration::from_micros(200);
-const LEAST_HOP: Duration = Duration::from_micros(120);
+const MIN_HOP: Duration = Duration::from_micros(120);
 /// These are means. Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's clock.
 const START: Duration = Duration::from_millis(50);
 const OFFSET: Duration = Duration::from_micros(50);
@@ -57,6 +57,6 @@ impl Timing {
             _ => GAP,
         };
         *left = ready + Duration::from_nanos(1) + random.around(mean);
-        *left + LEAST_HOP
+        *left + MIN_HOP
     }
 }

@@ -19,7 +19,7 @@ mod recorded;
 mod spellings;
 mod text;
 mod ties;
-mod told;
+mod explanations;
 mod transactions;
 mod versions;
 mod weaker;

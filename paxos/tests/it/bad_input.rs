@@ -12,7 +12,9 @@ use synod_paxos::{
 };
 use synod_protocol::{Answer, ClientId, Effects, Node, NodeId, Shared, Time};
 
-use crate::servers::{DONE, Wire, Word, accept, ask, b, campaign, get, holds, led, n, put, settle, synod};
+use crate::servers::{
+    DONE, Wire, Word, accept, ask, b, campaign, get, holds, n, put, settle, synod, with_leader,
+};
 
 /// A call that is retried with another value still proposes its first one.
 #[test]
@@ -31,7 +33,7 @@ fn a_proposal_that_changes_its_mind_is_noted() {
 /// A call that is retried with another command keeps its first command, both while it waits and afterwards.
 #[test]
 fn a_call_that_changes_its_mind_is_noted() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     let saw = |number| Some((1, MultiPaxosEvent::SawCallAgain { client: ClientId(1), number }));
     // In a slot, or waiting for one: four runs are under way at the most.
     for client in 2..6 {
@@ -71,7 +73,7 @@ fn a_call_that_changes_its_mind_is_noted() {
 #[test]
 #[should_panic(expected = "Validity")]
 fn an_altered_command_is_seen() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.call(1, 1, 1, put(7, 1));
     let altered = multi::Value::Command { client: ClientId(1), number: 1, command: Shared::new(put(7, 2)) };
     let accept = multi::Accept {
@@ -87,7 +89,7 @@ fn an_altered_command_is_seen() {
 /// A server ignores all messages from unknown nodes, and those in its own name.
 #[test]
 fn strangers_are_ignored() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     let mine = replicas.node(1).promised();
     let install = |ballot, replicas: &crate::servers::Replicas| {
         let (schedule, image) = (replicas.node(1).schedule().clone(), replicas.node(1).replicated().image());
@@ -122,7 +124,7 @@ fn strangers_are_ignored() {
 /// A promise with votes in impossible slots is ignored.
 #[test]
 fn votes_outside_of_the_log_are_nonsense() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     settle(&mut replicas, 1);
     campaign(&mut replicas, 2);
     let ballot = b(2, 2);

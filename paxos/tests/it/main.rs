@@ -15,4 +15,4 @@ mod bad_input;
 mod far_slots;
 mod stage;
 mod dialogues;
-mod words;
+mod display;

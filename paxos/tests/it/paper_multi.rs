@@ -6,15 +6,15 @@ use synod_paxos::{
 use synod_protocol::{Answer, Message, Shared};
 
 use crate::servers::{
-    DONE, Wire, accept, ask, b, campaign, elect, executed, led, led_with, n, on, put, replicas,
-    replicas_with, settle, vote,
+    DONE, Wire, accept, ask, b, campaign, elect, executed, led_with, n, on, put, replicas, replicas_with,
+    settle, vote, with_leader,
 };
 
 /// "The leader … executes phase 1 of infinitely many instances by sending a single message": after that, a
 /// command costs one round of phase 2 (§3).
 #[test]
 fn phase_1_is_run_once_for_all_slots() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     for number in 1..=5 {
         assert_eq!(ask(&mut replicas, 1, 1, number, put(number, 1)), [Answer::Done(DONE)]);
     }
@@ -26,7 +26,7 @@ fn phase_1_is_run_once_for_all_slots() {
 /// "… fill the gap immediately by proposing, as commands 136 and 137, a special no-op command" (§3).
 #[test]
 fn holes_are_filled_with_no_ops() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.call(1, 1, 1, put(1, 1));
     replicas.drop_if(|_| true);
     replicas.call(1, 2, 1, put(2, 2));
@@ -43,7 +43,7 @@ fn holes_are_filled_with_no_ops() {
 /// What phase 1 reports for a slot must be proposed there: it may have been chosen (§2.2, §3).
 #[test]
 fn a_new_leader_proposes_what_was_voted_for() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     let call = replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(on(1, 2, &["Accept"]));
     // The value is chosen: 1 and 2 voted. Of the remaining servers only 2 has it, and 2 does not know that it is chosen.
@@ -96,7 +96,7 @@ fn the_vote_of_the_highest_ballot_counts() {
 /// have been executed" (§3; DSLabs' classic mistake is to execute it at once).
 #[test]
 fn slots_are_chosen_in_any_order_and_executed_in_theirs() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     let first = replicas.call(1, 1, 1, put(1, 1));
     replicas.drop_if(|_| true);
     let second = replicas.call(1, 2, 1, put(2, 2));
@@ -150,7 +150,7 @@ fn commands_that_wait_share_a_message() {
 /// others hear no leader.
 #[test]
 fn a_promise_holds_for_all_slots() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.isolate(1);
     elect(&mut replicas, 2);
     replicas.heal();
@@ -176,7 +176,7 @@ fn a_vote_raises_the_promise() {
 /// A restart forgets who leads, and no promise or vote; no ballot is used again (P02).
 #[test]
 fn a_restart_remembers_promises_votes_and_ballots() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     ask(&mut replicas, 1, 1, 1, put(1, 1));
     let before = replicas.node(1).acceptor().clone();
     replicas.crash(1);
@@ -191,7 +191,7 @@ fn a_restart_remembers_promises_votes_and_ballots() {
 /// not take its own vote for what is chosen.
 #[test]
 fn an_old_vote_does_not_tell_what_was_chosen() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     // 1 proposes in slot 1, and only 3 hears of it.
     replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(on(1, 3, &["Accept"]));
@@ -227,7 +227,7 @@ fn an_old_vote_does_not_tell_what_was_chosen() {
 /// on.
 #[test]
 fn a_leader_outbids_a_server_that_comes_back() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.isolate(3);
     for _ in 0..3 {
         if replicas.is_armed(3, Timer::LeaderContact) {
@@ -247,7 +247,7 @@ fn a_leader_outbids_a_server_that_comes_back() {
 /// A server that hears a leader promises nothing to other candidates. Safety does not depend on this.
 #[test]
 fn nobody_is_helped_against_a_leader_who_is_heard() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.hand(3, 2, Wire::Prepare { ballot: b(99, 3), chosen: Slot(0) });
     assert_eq!(replicas.node(2).leader(), Some(n(1)));
     replicas.fire(2, Timer::LeaderContact);
@@ -279,7 +279,7 @@ fn flexible_quorums_choose_with_few() {
 /// A server ignores or survives unknown senders, ballots of other proposers, and maximal numbers.
 #[test]
 fn nonsense_is_ignored() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     ask(&mut replicas, 1, 1, 1, put(1, 1));
     settle(&mut replicas, 1);
     let mine = replicas.node(1).promised();

@@ -3,14 +3,14 @@ use synod_paxos::multi::{Config, MultiPaxosEvent, Slot, Timer};
 use synod_protocol::{Answer, Caller, Time, by_hand::Envelope};
 
 use crate::servers::{
-    DONE, NOTHING, Replicas, Wire, ask, campaign, elect, executed, get, holds, led, led_with, members, n, on,
-    put, settle,
+    DONE, NOTHING, Replicas, Wire, ask, campaign, elect, executed, get, holds, led_with, members, n, on, put,
+    settle, with_leader,
 };
 
 /// A follower redirects clients to the leader.
 #[test]
 fn a_follower_says_who_leads() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     let call = replicas.call(2, 1, 1, put(1, 1));
     assert_eq!(replicas.answers_to(call), [&Answer::Elsewhere(Some(n(1)))]);
     replicas.fire(2, Timer::LeaderContact);
@@ -21,7 +21,7 @@ fn a_follower_says_who_leads() {
 /// A call that is proposed by two leaders takes two slots and one effect.
 #[test]
 fn a_call_takes_effect_once_though_it_has_two_slots() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(on(1, 3, &["Accept"]));
     replicas.drop_if(|_| true);
@@ -45,7 +45,7 @@ fn a_call_takes_effect_once_though_it_has_two_slots() {
 /// A leader that lost its ballot and won a later one puts the call forward again: its slot may be lost.
 #[test]
 fn a_leader_elected_again_does_not_wait_for_what_it_lost() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     let call = replicas.call(1, 1, 1, put(1, 1));
     replicas.drop_if(|_| true);
     replicas.isolate(1);
@@ -65,7 +65,7 @@ fn a_leader_elected_again_does_not_wait_for_what_it_lost() {
 /// its ballot after the read came.
 #[test]
 fn a_read_needs_a_quorum_and_no_slot() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     ask(&mut replicas, 1, 1, 1, put(7, 42));
     let read = replicas.call(1, 2, 1, get(7));
     assert!(replicas.answers_to(read).is_empty());
@@ -77,7 +77,7 @@ fn a_read_needs_a_quorum_and_no_slot() {
 /// Answers to what was sent *before* the read came confirm nothing.
 #[test]
 fn an_earlier_answer_does_not_confirm_a_read() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.fire(1, Timer::Heartbeat);
     replicas.deliver_if(|it| it.from == n(1));
     let read = replicas.call(1, 1, 1, get(7));
@@ -91,7 +91,7 @@ fn an_earlier_answer_does_not_confirm_a_read() {
 /// part in its own.
 #[test]
 fn a_deposed_leader_answers_no_read() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.isolate(1);
     elect(&mut replicas, 2);
     ask(&mut replicas, 2, 1, 1, put(7, 42));
@@ -105,7 +105,7 @@ fn a_deposed_leader_answers_no_read() {
 /// A new leader reads only when it has executed what earlier ballots may have chosen.
 #[test]
 fn a_new_leader_reads_after_it_has_caught_up_with_the_past() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     ask(&mut replicas, 1, 1, 1, put(7, 42));
     replicas.isolate(1);
     campaign(&mut replicas, 2);
@@ -193,7 +193,7 @@ fn a_laggard_gets_the_values() {
 /// A leader that no quorum answers tells its clients to look elsewhere.
 #[test]
 fn a_leader_that_is_alone_gives_up() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.fire(1, Timer::CheckQuorum);
     replicas.isolate(1);
     let read = replicas.call(1, 1, 1, get(1));

@@ -19,7 +19,7 @@ pub(crate) type Replicas<W = multi::Watch<Store>> = Cluster<MultiPaxos<Store>, W
 pub(crate) type Wire = MultiPaxosMessage<Store>;
 pub(crate) type Request = multi::Request<Command>;
 pub(crate) type Response = multi::Response<Output>;
-pub(crate) type Told = Answer<Response>;
+pub(crate) type ClientAnswer = Answer<Response>;
 
 /// An observer of replicas: their watch, or `()` where a test makes a server lie.
 pub(crate) trait Watches: Observer<MultiPaxos<Store>> + Default {}
@@ -85,7 +85,7 @@ pub(crate) fn replicas_with(config: multi::Config) -> Replicas {
 }
 
 /// Replicas of which node 1 leads, as all know.
-pub(crate) fn led(nodes: u32) -> Replicas {
+pub(crate) fn with_leader(nodes: u32) -> Replicas {
     led_with(multi::Config::new((1..=nodes).map(n)))
 }
 
@@ -122,7 +122,13 @@ pub(crate) fn settle(replicas: &mut Replicas<impl Watches>, leader: u32) {
 }
 
 /// Makes a call, delivers all messages, and returns the responses.
-pub(crate) fn ask(cluster: &mut Replicas, via: u32, client: u32, number: u64, request: Request) -> Vec<Told> {
+pub(crate) fn ask(
+    cluster: &mut Replicas,
+    via: u32,
+    client: u32,
+    number: u64,
+    request: Request,
+) -> Vec<ClientAnswer> {
     let call = cluster.call(via, client, number, request);
     cluster.deliver();
     cluster.answers_to(call).into_iter().cloned().collect()

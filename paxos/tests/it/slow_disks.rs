@@ -2,7 +2,9 @@
 use synod_paxos::multi::{MultiPaxosEvent, Timer};
 use synod_protocol::{Answer, Effect};
 
-use crate::servers::{DONE, Replicas, ask, b, campaign, elect, executed, get, led, n, put, replicas, settle};
+use crate::servers::{
+    DONE, Replicas, ask, b, campaign, elect, executed, get, n, put, replicas, settle, with_leader,
+};
 
 /// n1 begins a ballot that no other server hears of. Returns how many milliseconds it waits at least.
 fn fails(replicas: &mut Replicas) -> Option<u128> {
@@ -25,7 +27,7 @@ fn the_election_timeout_doubles_up_to_a_limit_until_a_leader_is_heard() {
 
 #[test]
 fn only_a_follower_that_is_late_is_pinged() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.slow_disk(3);
     settle(&mut replicas, 1);
     replicas.fire(1, Timer::Heartbeat);
@@ -35,7 +37,7 @@ fn only_a_follower_that_is_late_is_pinged() {
 /// The leader's disk hangs, and it does not reach n3. Its pings keep n2 from helping n3, but not forever.
 #[test]
 fn a_leader_with_a_hung_disk_and_a_cut_link_is_replaced() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.slow_disk(1);
     replicas.call(1, 1, 1, put(1, 1));
     let mut checks = 0;
@@ -55,7 +57,7 @@ fn a_leader_with_a_hung_disk_and_a_cut_link_is_replaced() {
 
 #[test]
 fn pongs_keep_a_leader_in_office_for_a_while_and_confirm_nothing() {
-    let mut replicas = led(3);
+    let mut replicas = with_leader(3);
     replicas.slow_disk(2);
     replicas.slow_disk(3);
     replicas.call(1, 1, 1, put(1, 1));

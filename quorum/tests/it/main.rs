@@ -2,4 +2,4 @@
 mod abd;
 mod dynamo;
 mod census;
-mod nonsense;
+mod bad_input;

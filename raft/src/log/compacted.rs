@@ -7,7 +7,7 @@ use synod_protocol::{Data, Garbage, Names, Renamed};
 
 use crate::{
     Chunk, Entry, Index, LastLog, Log, Members, Payload, Record, Snapshot, SnapshotHead, SnapshotPiece,
-    renamed::all_renamed,
+    symmetry::all_renamed,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -29,7 +29,7 @@ fn reply(round: u64, outcome: Outcome) -> Body<Command> {
 /// Messages from non-members or from the server itself, and messages that no correct member sends, are reported and ignored.
 #[test]
 fn nonsense_is_ignored() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.fire(2, Timer::LeaderContact);
     let matched = |index| Outcome::Matched { index: Index(index) };
     let nonsense = [
@@ -74,7 +74,7 @@ fn nonsense_is_ignored() {
 /// A round that was not begun confirms no read.
 #[test]
 fn a_round_to_come_confirms_nothing() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.hand(2, 1, 1, reply(1, Outcome::Matched { index: Index(1) }));
     let read = cluster.call(1, 1, 1, get(7));
     cluster.drop_if(|_| true);
@@ -105,7 +105,7 @@ fn after_the_last_term_comes_none() {
 /// With indexes near `u64::MAX`, a shorter log rejects the append, and no missing entry is committed.
 #[test]
 fn the_last_index_is_far_away() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.hand(3, 2, 2, append(u64::MAX, 2, &[2, 2]));
     let conflict = Outcome::Conflict { prev_log_index: Index(u64::MAX), term: None, first_index: Index(2) };
     assert_eq!(cluster.on_the_way(2, 3).last(), Some(&&reply(0, conflict)));
@@ -128,7 +128,7 @@ fn the_last_index_is_far_away() {
 /// A call that is retried with another command keeps its first command, both while it waits and afterwards (§8).
 #[test]
 fn a_call_that_changes_its_mind_is_noted() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     let saw = |number| Some((1, RaftEvent::SawCallAgain { client: ClientId(1), number }));
     let call = cluster.call(1, 1, 1, put(7, 1));
     for other in [put(7, 2), get(7)] {

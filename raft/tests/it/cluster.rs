@@ -81,7 +81,7 @@ impl Cluster {
     }
 
     /// A cluster whose node 1 leads term 1 and has committed its first entry, as all know.
-    pub(crate) fn led(nodes: u32) -> Cluster {
+    pub(crate) fn with_leader(nodes: u32) -> Cluster {
         let mut cluster = Cluster::new(nodes);
         cluster.elect(1);
         cluster.settle(1);

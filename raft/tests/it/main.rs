@@ -8,6 +8,6 @@ mod paper_clients;
 mod paper_elections;
 mod paper_replication;
 mod paper_safety;
-mod words;
-mod beyond;
+mod display;
+mod extensions;
 mod conformance;

@@ -13,7 +13,7 @@ fn append(text: &str) -> Command {
 /// about the most recent leader it has heard from. §8
 #[test]
 fn a_follower_points_to_the_leader() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     let call = cluster.call(2, 1, 1, put(0, 1));
     assert_eq!(cluster.answers_to(call), [&Answer::Elsewhere(Some(n(1)))]);
     let read = cluster.call(3, 2, 1, get(0));
@@ -27,7 +27,7 @@ fn a_follower_points_to_the_leader() {
 /// re-executing the request. §8
 #[test]
 fn a_call_that_is_tried_again_takes_effect_once() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     for _ in 0..3 {
         cluster.submit(1, 1, 1, append("x"));
     }
@@ -39,7 +39,7 @@ fn a_call_that_is_tried_again_takes_effect_once() {
 /// … also while the first try is still under way. §8
 #[test]
 fn a_call_that_is_under_way_is_not_appended_again() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     let call = cluster.call(1, 1, 1, append("x"));
     cluster.submit(1, 1, 1, append("x"));
     assert_eq!(cluster.terms(1).len(), 2);
@@ -50,7 +50,7 @@ fn a_call_that_is_under_way_is_not_appended_again() {
 /// leader, and the command is not executed a second time. §8
 #[test]
 fn the_next_leader_knows_what_was_executed() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, append("x"));
     cluster.crash(1);
     cluster.elect(2);
@@ -62,7 +62,7 @@ fn the_next_leader_knows_what_was_executed() {
 /// … even if the call stands in the log twice, because the retry came before the first try was committed. §8
 #[test]
 fn an_entry_that_stands_twice_in_the_log_is_applied_once() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.isolate(3);
     cluster.call(1, 1, 1, append("x"));
     cluster.deliver_link(1, 2);
@@ -83,7 +83,7 @@ fn an_entry_that_stands_twice_in_the_log_is_applied_once() {
 /// The session table is part of the replicated state: a server that restarts has it again with its log. §8
 #[test]
 fn sessions_are_replicated() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, append("x"));
     cluster.settle(1);
     for id in cluster.ids() {
@@ -99,7 +99,7 @@ fn sessions_are_replicated() {
 /// A call that its client has moved on from is dead, wherever it was held up. Dissertation §6.3
 #[test]
 fn a_late_try_of_an_earlier_call_does_nothing() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, append("x"));
     cluster.submit(1, 1, 2, append("y"));
     let late = cluster.submit(1, 1, 1, append("x"));
@@ -113,7 +113,7 @@ fn a_late_try_of_an_earlier_call_does_nothing() {
 /// Two clients' calls with equal numbers are different calls. §8
 #[test]
 fn sessions_belong_to_clients() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.call(1, 1, 1, append("x"));
     cluster.submit(1, 2, 1, append("y"));
     assert_eq!(cluster.node(1).state_machine().get(0), Some(&Value::Text("xy".into())));
@@ -122,7 +122,7 @@ fn sessions_belong_to_clients() {
 /// Read-only operations are handled without writing anything into the log. §8
 #[test]
 fn a_read_writes_nothing() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, put(0, 5));
     let written = cluster.records(1).len();
     let read = cluster.call(1, 2, 1, get(0));
@@ -136,7 +136,7 @@ fn a_read_writes_nothing() {
 /// may have been deposed already. §8
 #[test]
 fn a_deposed_leader_answers_no_read() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, put(0, 1));
     cluster.isolate(1);
     cluster.elect(2);
@@ -159,7 +159,7 @@ fn a_deposed_leader_answers_no_read() {
 /// A confirmation of an earlier round does not count for a later read. Dissertation §6.4
 #[test]
 fn a_late_confirmation_confirms_nothing() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver_if(|it| matches!(it.message.body, Body::AppendEntries(_)));
     // The replies to the heartbeat are under way when the read comes.
@@ -174,7 +174,7 @@ fn a_late_confirmation_confirms_nothing() {
 /// begun a round of the same number: a later leader may have answered writes since. Dissertation §6.4
 #[test]
 fn a_refusal_from_an_earlier_leadership_confirms_nothing() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, put(0, 1));
     cluster.call(1, 2, 1, get(0));
     let question = cluster.hold_back(1, 2);
@@ -202,7 +202,7 @@ fn a_refusal_from_an_earlier_leadership_confirms_nothing() {
 /// Reads that come while a round is under way share the next one. Dissertation §6.4
 #[test]
 fn reads_share_a_round() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     for client in 1..=5 {
         cluster.call(1, client, 1, get(0));
     }
@@ -216,7 +216,7 @@ fn reads_share_a_round() {
 /// own term before it answers reads. §8
 #[test]
 fn a_new_leader_waits_for_its_first_entry() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, put(0, 1));
     // The write is answered; n2 stores it and does not know that it is committed.
     cluster.crash(1);
@@ -236,7 +236,7 @@ fn a_new_leader_waits_for_its_first_entry() {
 /// A leader that steps down redirects its reads. The outcome of its writes is unknown, so it does not answer them. §8
 #[test]
 fn who_steps_down_says_only_what_it_knows() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.isolate(2);
     cluster.isolate(3);
     let write = cluster.call(1, 1, 1, put(0, 1));
@@ -251,7 +251,7 @@ fn who_steps_down_says_only_what_it_knows() {
 /// A redirect says nothing about an earlier attempt: here n1 had led, and replicated the write. A retry takes effect once. §8
 #[test]
 fn a_write_that_is_sent_away_may_have_taken_effect() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.call(1, 1, 1, append("x"));
     cluster.deliver_link(1, 2);
     cluster.resign(1);

@@ -140,7 +140,7 @@ fn a_candidate_yields_to_the_leader_of_its_term() {
 /// If the term in the RPC is smaller, the candidate rejects it and continues. §5.2
 #[test]
 fn a_candidate_ignores_a_leader_of_an_earlier_term() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.isolate(1);
     cluster.elect(2);
     assert_eq!(cluster.node(2).current_term(), Term(2));
@@ -200,7 +200,7 @@ fn a_later_term_is_taken_over() {
 /// If a candidate or leader discovers that its term is out of date, it immediately reverts to follower. §5.1
 #[test]
 fn a_leader_of_an_old_term_steps_down() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.hand(2, 1, 9, Body::RequestVoteReply { granted: false });
     assert_eq!(cluster.node(1).role_name(), RoleName::Follower);
     assert!(cluster.is_armed(1, Timer::Election));
@@ -211,7 +211,7 @@ fn a_leader_of_an_old_term_steps_down() {
 /// If a server receives a request with a stale term number, it rejects the request. §5.1
 #[test]
 fn a_stale_request_is_rejected_with_the_new_term() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.hand(3, 2, 0, Body::RequestVote(last(9, 9)));
     let reply = cluster.network.last().expect("it answers");
     assert_eq!(
@@ -244,7 +244,7 @@ fn a_late_vote_of_an_earlier_term_does_not_count() {
 /// increments its term if it learns that it could win. Dissertation §9.6
 #[test]
 fn a_server_that_comes_back_does_not_depose_the_leader() {
-    let mut cluster = Cluster::led(5);
+    let mut cluster = Cluster::with_leader(5);
     cluster.isolate(5);
     cluster.fire(5, Timer::LeaderContact);
     for _ in 0..10 {
@@ -264,7 +264,7 @@ fn a_server_that_comes_back_does_not_depose_the_leader() {
 /// Dissertation §4.2.3, §9.6
 #[test]
 fn who_hears_a_leader_helps_nobody_else() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.fire(2, Timer::LeaderContact);
     cluster.fire(2, Timer::Election);
     cluster.deliver();
@@ -279,7 +279,7 @@ fn who_hears_a_leader_helps_nobody_else() {
 /// not let a server depose the leader that both hear since. Dissertation §9.6
 #[test]
 fn a_late_pre_vote_of_an_earlier_campaign_starts_no_election() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.campaign(3);
     cluster.deliver_link(3, 2);
     let yes = cluster.hold_back(2, 3);
@@ -300,7 +300,7 @@ fn a_late_pre_vote_of_an_earlier_campaign_starts_no_election() {
 /// … while the answers to the present campaign count, whichever of the term it is.
 #[test]
 fn a_later_campaign_of_a_term_can_win() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.crash(1);
     cluster.fire(3, Timer::LeaderContact);
     for _ in 0..2 {
@@ -348,7 +348,7 @@ fn a_refused_pre_vote_teaches_the_term() {
 /// majority of its cluster. Dissertation §6.2
 #[test]
 fn a_leader_that_hears_no_majority_steps_down() {
-    let mut cluster = Cluster::led(5);
+    let mut cluster = Cluster::with_leader(5);
     for gone in [3, 4, 5] {
         cluster.isolate(gone);
     }
@@ -366,7 +366,7 @@ fn a_leader_that_hears_no_majority_steps_down() {
 /// question itself when it led before. Dissertation §6.2
 #[test]
 fn a_refusal_from_an_earlier_leadership_is_no_contact() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.fire(1, Timer::Heartbeat);
     let question = cluster.hold_back(1, 2);
     cluster.resign(1);
@@ -385,7 +385,7 @@ fn a_refusal_from_an_earlier_leadership_is_no_contact() {
 /// … and stays if it hears one.
 #[test]
 fn a_leader_that_hears_a_majority_stays() {
-    let mut cluster = Cluster::led(5);
+    let mut cluster = Cluster::with_leader(5);
     for gone in [4, 5] {
         cluster.isolate(gone);
     }

@@ -20,7 +20,7 @@ fn outcome(cluster: &Cluster) -> Outcome {
 /// safely replicated applies it and returns the result. §5.3
 #[test]
 fn a_command_is_answered_when_a_majority_stores_it() {
-    let mut cluster = Cluster::led(5);
+    let mut cluster = Cluster::with_leader(5);
     let call = cluster.call(1, 1, 1, put(0, 7));
     let kinds = cluster.kinds_on_the_way();
     assert_eq!(kinds.len(), 4, "in parallel, to each of the other servers: {kinds:?}");
@@ -35,7 +35,7 @@ fn a_command_is_answered_when_a_majority_stores_it() {
 /// Once a follower learns that a log entry is committed, it applies the entry. §5.3
 #[test]
 fn followers_apply_what_the_leader_committed() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.submit(1, 1, 1, put(4, 2));
     assert!(
         cluster.node(2).state_machine().is_empty(),
@@ -50,7 +50,7 @@ fn followers_apply_what_the_leader_committed() {
 /// If followers crash, or packets are lost, the leader retries AppendEntries indefinitely. §5.3
 #[test]
 fn lost_entries_are_sent_again() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.call(1, 1, 1, put(0, 1));
     cluster.drop_if(|_| true);
     for _ in 0..3 {
@@ -223,7 +223,7 @@ fn appends_are_pipelined_within_a_window() {
 /// A late or repeated reply takes nothing back from what the leader knows of a follower.
 #[test]
 fn a_late_reply_is_harmless() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     for number in 1..=4 {
         cluster.submit(1, 1, number, put(0, number as i64));
     }
@@ -240,7 +240,7 @@ fn a_late_reply_is_harmless() {
 /// A server that restarts has its log, and learns from the leader what of it is committed. Figure 2
 #[test]
 fn a_restarted_server_applies_its_log_anew() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     for number in 1..=3 {
         cluster.submit(1, 1, number, put(number, 10 * number as i64));
     }
@@ -254,7 +254,7 @@ fn a_restarted_server_applies_its_log_anew() {
 /// All servers restart, and what was answered is still there. §5.4
 #[test]
 fn an_answer_survives_the_crash_of_all() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     let call = cluster.submit(1, 1, 1, put(3, 33));
     assert_eq!(cluster.answers_to(call).len(), 1);
     for id in cluster.ids() {

@@ -17,7 +17,7 @@ fn up_to_date_compares_terms_first() {
 /// The voter denies its vote if its own log is more up-to-date than that of the candidate. §5.4.1
 #[test]
 fn a_candidate_that_lacks_entries_gets_no_vote() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.isolate(3);
     cluster.submit(1, 1, 1, put(0, 1));
     cluster.crash(1);
@@ -48,7 +48,7 @@ fn a_candidate_that_lacks_entries_gets_no_vote() {
 /// ```
 fn figure_8_c() -> Cluster {
     // (a) S1 is leader and partially replicates the log entry at index 2.
-    let mut cluster = Cluster::led(5);
+    let mut cluster = Cluster::with_leader(5);
     cluster.reboot(1);
     cluster.stand(1);
     cluster.fire(1, Timer::Heartbeat);
@@ -211,7 +211,7 @@ fn win_by_a_false_vote(cluster: &mut Cluster, id: u32) {
 #[test]
 #[should_panic(expected = "n3 was elected in term 2 without entry 2, which a quorum stored in term 1")]
 fn the_watch_misses_no_committed_entry_that_no_server_knows_of() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.call(1, 1, 1, put(0, 1));
     cluster.deliver_link(1, 2);
     win_by_a_false_vote(&mut cluster, 3);
@@ -221,7 +221,7 @@ fn the_watch_misses_no_committed_entry_that_no_server_knows_of() {
 #[test]
 #[should_panic(expected = "n3 was elected in term 2 without entry 2, which a quorum stored in term 1")]
 fn the_watch_compares_a_committed_entry_with_leaders_that_were_elected_before() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     win_by_a_false_vote(&mut cluster, 3);
     cluster.crash(3);
     cluster.call(1, 1, 1, put(0, 1));
@@ -232,7 +232,7 @@ fn the_watch_compares_a_committed_entry_with_leaders_that_were_elected_before() 
 #[test]
 #[should_panic(expected = "n3 was elected twice in term 2")]
 fn the_watch_lets_no_server_win_a_term_twice() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.slow_disk(3);
     win_by_a_false_vote(&mut cluster, 3);
     cluster.reboot(3);
@@ -242,7 +242,7 @@ fn the_watch_lets_no_server_win_a_term_twice() {
 /// An entry that a crash takes back was never committed, so a server that lacks it may win. §5.3
 #[test]
 fn the_watch_forgets_a_copy_that_never_became_durable() {
-    let mut cluster = Cluster::led(3);
+    let mut cluster = Cluster::with_leader(3);
     cluster.slow_disk(2);
     cluster.call(1, 1, 1, put(0, 1));
     cluster.deliver_link(1, 2);

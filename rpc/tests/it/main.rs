@@ -4,7 +4,7 @@ use synod_rpc::{Config, Outcome, Rpc, RpcEvent, Service, Timer, Watch, Work};
 
 mod caller;
 mod server;
-mod nonsense;
+mod bad_input;
 
 type Cluster = by_hand::Cluster<Rpc, Watch>;
 

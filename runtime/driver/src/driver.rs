@@ -129,18 +129,18 @@ impl Driver {
             sequence: 0,
             steps,
         };
-        driver.carry_out(wire);
+        driver.execute_effects(wire);
         Box::new(driver)
     }
 
     fn handle(&mut self, input: Input, parent: Option<Context>, wire: &mut dyn Wire) {
         let clock = self.origin.after(self.steps.now - Time::ZERO);
         self.node.step(&mut self.steps, clock, self.chance.random(), input, parent);
-        self.carry_out(wire);
+        self.execute_effects(wire);
     }
 
     /// Carries out the effects of the step that was emitted last.
-    fn carry_out(&mut self, wire: &mut dyn Wire) {
+    fn execute_effects(&mut self, wire: &mut dyn Wire) {
         let leads = self.node.leads();
         self.elections_won += u64::from(leads && !self.has_led);
         self.has_led = leads;

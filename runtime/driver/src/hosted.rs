@@ -10,8 +10,8 @@ use synod_runtime_log::codec;
 
 use crate::{
     Context, Encode, EncodeParts, Recorder, Tracer,
-    keeper::Keeper,
     setup::{Replaying, Setup},
+    snapshot_worker::SnapshotWorker,
 };
 
 /// A node as the driver sees it.
@@ -122,7 +122,7 @@ pub(crate) struct Typed<N: Node> {
     deployment: Deployment<N>,
     leads: fn(&N) -> bool,
     effects: protocol::Effects<N>,
-    keeper: Keeper<N::Durable>,
+    snapshot_worker: SnapshotWorker<N::Durable>,
     /// The armed timers in ascending order, each with the time at which it is due.
     timers: Vec<(N::Timer, Time)>,
     /// The timers that were taken in this tick.
@@ -168,14 +168,14 @@ impl<N: Node> Typed<N> {
         }
         effects.seed_choices(choices);
         let node = effects.boot(clock, steps.id, &config, durable.clone());
-        let (keeper, spans) = (Keeper::start(durable), Spans(tracer));
+        let (snapshot_worker, spans) = (SnapshotWorker::start(durable), Spans(tracer));
         let mut it = Typed {
             node,
             config,
             deployment,
             leads,
             effects,
-            keeper,
+            snapshot_worker,
             timers: Vec::new(),
             fired: Vec::new(),
             spans,
@@ -242,7 +242,7 @@ impl<N: Node> Hosted for Typed<N> {
                 Effect::Persist(record) => {
                     let short = N::shortened(&record);
                     let length = to.persist(&|bytes| codec::write(bytes, short.as_ref().unwrap_or(&record)));
-                    self.keeper.apply(record, length);
+                    self.snapshot_worker.apply(record, length);
                 }
                 Effect::SetTimer(timer, after) => {
                     set(&mut self.timers, timer, Some(now.after(to.delay(after))))
@@ -252,7 +252,7 @@ impl<N: Node> Hosted for Typed<N> {
             }
         }
         drop(is_early);
-        self.keeper.free(self.effects.take_garbage());
+        self.snapshot_worker.free(self.effects.take_garbage());
     }
 
     fn emit(&mut self, steps: &mut Steps, what: Plain<'_>) -> Option<Context> {
@@ -345,10 +345,10 @@ impl<N: Node> Hosted for Typed<N> {
     }
 
     fn snapshot(&self) -> Encode {
-        self.keeper.whole()
+        self.snapshot_worker.whole()
     }
 
     fn snapshot_in_parts(&self) -> EncodeParts {
-        self.keeper.in_parts()
+        self.snapshot_worker.in_parts()
     }
 }

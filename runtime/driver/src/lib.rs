@@ -7,8 +7,8 @@ pub use machine::{
     Boot, Context, Encode, Headers, Machine, Method, Parcel, Status, Tracer, Unbooted, Wire, packet,
 };
 
-mod keeper;
-pub use keeper::{EncodeParts, Parts};
+mod snapshot_worker;
+pub use snapshot_worker::{EncodeParts, Parts};
 mod fragments;
 
 mod driver;

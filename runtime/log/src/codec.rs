@@ -114,28 +114,28 @@ pub fn rough_length(value: &impl Serialize, enough: u64) -> u64 {
 
 /// An encoding or decoding error. It is only one pointer, because writing any value returns a `Result`.
 #[derive(Debug)]
-struct Unfit(Box<Cow<'static, str>>);
+struct CodecError(Box<Cow<'static, str>>);
 
-impl Unfit {
+impl CodecError {
     #[cold]
     fn new(why: impl Into<Cow<'static, str>>) -> Self {
-        Unfit(Box::new(why.into()))
+        CodecError(Box::new(why.into()))
     }
 }
 
-impl fmt::Display for Unfit {
+impl fmt::Display for CodecError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
-impl std::error::Error for Unfit {}
-impl serde::ser::Error for Unfit {
+impl std::error::Error for CodecError {}
+impl serde::ser::Error for CodecError {
     fn custom<T: fmt::Display>(why: T) -> Self {
-        Unfit::new(why.to_string())
+        CodecError::new(why.to_string())
     }
 }
-impl serde::de::Error for Unfit {
+impl serde::de::Error for CodecError {
     fn custom<T: fmt::Display>(why: T) -> Self {
-        Unfit::new(why.to_string())
+        CodecError::new(why.to_string())
     }
 }

@@ -12,7 +12,7 @@ use synod_runtime_log::{Log, LogError};
 use tokio::sync::{mpsc::UnboundedSender, oneshot};
 use tracing::{debug_span, field::Empty};
 
-use super::{event_loop::Control, known::IDENTITY};
+use super::{event_loop::Control, peer_table::IDENTITY};
 use crate::{Error, metrics::Histogram, proto::SnapshotResponse, warn};
 
 /// The thread checks that the log's files still exist at this interval.

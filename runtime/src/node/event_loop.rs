@@ -19,10 +19,10 @@ use super::{
     gate::Burst,
     hand_over::HandOver,
     inbound::Arrival,
-    known::Known,
     listener::Serving,
     meta::Meta,
     outbound::Peers,
+    peer_table::PeerTable,
     readiness::Readiness,
 };
 use crate::{
@@ -95,7 +95,7 @@ pub(super) struct EventLoop {
     pub(super) machine: Box<dyn Machine>,
     pub(super) outputs: Outputs,
     pub(super) disk: Disk,
-    known: Known,
+    known: PeerTable,
     meta: Meta,
     pub(super) received: u64,
     pub(super) refused: u64,
@@ -118,7 +118,7 @@ impl EventLoop {
         machine: Box<dyn Machine>,
         outputs: Outputs,
         disk: Disk,
-        known: Known,
+        known: PeerTable,
         meta: Meta,
     ) -> EventLoop {
         EventLoop {

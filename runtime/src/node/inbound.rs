@@ -9,7 +9,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::{Instrument, debug_span};
 
-use super::{Facts, clock::CLOCK, known::Known, life, listener::Remote, outbound::Link};
+use super::{Facts, clock::CLOCK, life, listener::Remote, outbound::Link, peer_table::PeerTable};
 use crate::{
     error::printable,
     proto::{
@@ -47,7 +47,7 @@ impl Stream {
 pub(super) struct Service {
     pub(super) facts: Arc<Facts>,
     pub(super) to_node: mpsc::Sender<Arrival>,
-    pub(super) known: Known,
+    pub(super) known: PeerTable,
     pub(super) takes_replaced_disks: bool,
     /// The links to the peers; node 1 comes first.
     pub(super) wakers: Vec<Option<Arc<Link>>>,

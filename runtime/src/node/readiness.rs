@@ -270,11 +270,11 @@ mod tests {
     use super::*;
 
     /// Node 2, with a clock of its own.
-    struct Judged(Readiness, Instant, Vec<(&'static str, u64)>);
+    struct TestNode(Readiness, Instant, Vec<(&'static str, u64)>);
 
-    impl Judged {
-        fn new() -> Judged {
-            Judged(Readiness::new(NodeId(2)), Instant::now(), Vec::new())
+    impl TestNode {
+        fn new() -> TestNode {
+            TestNode(Readiness::new(NodeId(2)), Instant::now(), Vec::new())
         }
 
         /// Evaluates the node a second later, and returns its verdict and its lines.
@@ -296,7 +296,7 @@ mod tests {
 
     #[test]
     fn a_follower_is_ready_while_it_keeps_up_with_its_leader() {
-        let mut node = Judged::new();
+        let mut node = TestNode::new();
         assert_eq!(node.next(raft(None, 5, 5), &leader_at(900)).0, "it knows no leader");
         assert_eq!(node.next(raft(Some(1), 5, 5), &[]).0, "it does not reach its leader n1");
         let (verdict, lines) = node.next(raft(Some(1), 50, 50), &leader_at(900));
@@ -317,7 +317,7 @@ mod tests {
 
     #[test]
     fn a_new_leader_is_ready_when_its_log_is_committed() {
-        let mut node = Judged::new();
+        let mut node = TestNode::new();
         assert_ne!(node.next(raft(Some(2), 0, 8), &[]).0, "ready");
         assert!(!node.0.standing.leads, "its followers must not take 0 for the commit index");
         assert_eq!(node.next(raft(Some(2), 8, 9), &[]), ("ready".into(), "n2 is ready".into()));
@@ -326,12 +326,12 @@ mod tests {
 
     #[test]
     fn a_leader_of_an_earlier_release_sends_no_reports_and_needs_none() {
-        assert_eq!(Judged::new().next(raft(Some(1), 7, 7), &[(1, None)]).0, "ready");
+        assert_eq!(TestNode::new().next(raft(Some(1), 7, 7), &[(1, None)]).0, "ready");
     }
 
     #[test]
     fn a_node_without_leaders_is_ready_until_it_stops() {
-        let mut node = Judged::new();
+        let mut node = TestNode::new();
         assert_eq!(node.next(Report::new(), &[]).0, "ready");
         node.0.is_stopping = true;
         assert_eq!(node.next(Report::new(), &[]).1, "n2 is not ready: it is shutting down");
@@ -339,7 +339,7 @@ mod tests {
 
     #[test]
     fn a_server_is_ready_in_the_latest_chain_if_that_is_long_enough() {
-        let mut node = Judged::new();
+        let mut node = TestNode::new();
         let view = |role, epoch, last| {
             let (masters, servers, mut report) =
                 (vec![NodeId(4)], [1, 2, 3].map(NodeId).into(), Report::new().term(epoch));

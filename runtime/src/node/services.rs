@@ -17,7 +17,7 @@ use super::{
     Facts, ask,
     calls::{Ask, facts_of, overloaded, pushed_back},
     event_loop::Control,
-    known::Known,
+    peer_table::PeerTable,
 };
 use crate::{
     client::LEADER,
@@ -43,14 +43,14 @@ pub(super) struct Services {
 }
 
 pub(super) struct Shared {
-    known: Known,
+    known: PeerTable,
     forwarder: Forwarder,
     /// The algorithm took its last typed request inside `{"Command":…}`, so that form is tried first.
     wraps: AtomicBool,
 }
 
 impl Shared {
-    pub(super) fn new(id: NodeId, known: Known) -> Arc<Shared> {
+    pub(super) fn new(id: NodeId, known: PeerTable) -> Arc<Shared> {
         Arc::new(Shared { known, forwarder: Forwarder::new(id), wraps: false.into() })
     }
 }

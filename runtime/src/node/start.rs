@@ -8,10 +8,10 @@ use tracing::{debug_span, field::Empty};
 
 use super::{
     NodeOptions,
-    known::{IDENTITY, identity},
     members::{FirstMembers, setting},
     meta::Meta,
     outbound::Greeting,
+    peer_table::{IDENTITY, identity},
 };
 use crate::{
     Error,

@@ -10,7 +10,7 @@ use crate::clock::Clock;
 use crate::config::Config;
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, nanos};
-use crate::engine::{Engine, place};
+use crate::engine::{Engine, node_index};
 use crate::fault_action::FaultAction;
 use crate::nemesis;
 use crate::network::{CLIENT, Delivery};
@@ -284,7 +284,7 @@ impl Engine<'_> {
     /// Applies the script's clock settings at a boot.
     pub(crate) fn apply_scripted_clock(&mut self, id: NodeId) {
         let Some(script) = &mut self.script else { return };
-        let server = &mut self.servers[place(id)];
+        let server = &mut self.servers[node_index(id)];
         let drawn = Clock::drawn(self.config.seed, &self.config.clock, id.0, server.life);
         let (drift, offset) = script.clock(id, server.life, drawn);
         server.clock = Clock::of(drift, offset);

@@ -9,7 +9,7 @@ use super::pins::pinned;
 use super::polish;
 use super::removal::{pairs, pieces, shortest_beginning, shortest_end};
 use super::rounds::{Part, rounds};
-use super::runner::Judged;
+use super::runner::TypedRunner;
 use super::search::Search;
 use super::symbols::{SymbolicAction, Symbols};
 use super::timeouts::shrink_as_timeouts;
@@ -48,7 +48,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let actions = &pinned(judge, failing.nodes, Chance::of(&actions), actions);
     let repeated = repeated(judge, failing.nodes, actions);
     let (symbols, actions) = Symbols::numbered(actions, judge.repeats(), &repeated);
-    let runner = Judged { judge, symbols, sessions: OnceCell::new(), answered: OnceCell::new() };
+    let runner = TypedRunner { judge, symbols, sessions: OnceCell::new(), answered: OnceCell::new() };
     let mut search = Search::new(&runner, failing.violation, patience);
     let (nodes, actions) = shortest(&mut search, failing.nodes, &actions)?;
     let is_cut_short = search.is_over();

@@ -40,7 +40,7 @@ pub(super) struct Run {
 }
 
 /// The algorithm under test, and the symbols of the list that is shrunk.
-pub(super) struct Judged<'a, N: Node, J> {
+pub(super) struct TypedRunner<'a, N: Node, J> {
     pub(super) judge: &'a J,
     pub(super) symbols: Symbols<N>,
     /// What each client asked in the first list that was run, which is the one to be shrunk.
@@ -49,7 +49,7 @@ pub(super) struct Judged<'a, N: Node, J> {
     pub(super) answered: OnceCell<Option<ClientCall<N>>>,
 }
 
-impl<N: Node, J: Judge<N>> Judged<'_, N, J> {
+impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Returns whether the requests of each client are those with which some client began in the original list.
     fn is_in_order(&self, calls: &[ClientCall<N>]) -> bool {
         if !self.judge.asks_in_order() {
@@ -69,7 +69,7 @@ impl<N: Node, J: Judge<N>> Judged<'_, N, J> {
     }
 }
 
-impl<N: Node, J: Judge<N>> Judged<'_, N, J> {
+impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Replaces a reused response by a fixed one, so that requests which differ only in it are equal.
     fn without_answer(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
         let Some(repeat) = self.judge.repeats() else { return request.clone() };
@@ -110,7 +110,7 @@ impl<N: Node, J: Judge<N>> Judged<'_, N, J> {
     }
 }
 
-impl<N: Node, J: Judge<N>> Runner for Judged<'_, N, J> {
+impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     fn least_nodes(&self) -> u32 {
         self.judge.least_nodes()
     }

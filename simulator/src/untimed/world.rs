@@ -32,7 +32,7 @@ pub struct World<N: Node, O> {
     next_step: u64,
     next_packet: u64,
     nodes: Vec<Option<N>>,
-    stations: Vec<Station<N>>,
+    hosts: Vec<NodeHost<N>>,
     flights: Flights<N>,
     /// The clients, by their names in the list of actions.
     clients: SortedMap<ClientId, Client>,
@@ -53,7 +53,7 @@ pub struct World<N: Node, O> {
 
 /// The world's state for one node, which the node cannot see.
 #[derive(Clone)]
-struct Station<N: Node> {
+struct NodeHost<N: Node> {
     /// The state built from the durable records, and how many there are.
     durable: N::Durable,
     synced: u64,
@@ -92,9 +92,9 @@ struct Client {
     open: Option<(usize, NodeId)>,
 }
 
-impl<N: Node> Station<N> {
+impl<N: Node> NodeHost<N> {
     fn empty(wipes: u64) -> Self {
-        Station {
+        NodeHost {
             durable: N::Durable::default(),
             synced: 0,
             unsynced: VecDeque::new(),
@@ -130,10 +130,10 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub fn with_liars(nodes: u32, config: N::Config, liars: &Liars, observer: O, chance: Chance) -> Self {
         let nodes = liars.places(nodes);
         install_hook();
-        let (mut down, mut stations) = (Vec::new(), Vec::new());
+        let (mut down, mut hosts) = (Vec::new(), Vec::new());
         for _ in 0..nodes {
             down.push(None);
-            stations.push(Station::empty(0));
+            hosts.push(NodeHost::empty(0));
         }
         let mut world = World {
             notice: N::reconnected(&config),
@@ -145,7 +145,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             next_step: 0,
             next_packet: 0,
             nodes: down,
-            stations,
+            hosts,
             flights: Flights::new(),
             clients: SortedMap::default(),
             names: SortedMap::default(),
@@ -195,7 +195,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             },
             Action::Fire { node, timer } => {
                 let Some(timer) = self.armed(*node, timer) else { return false };
-                if let Some(Armed { earliest, .. }) = self.stations[place(*node)].timers.remove(&timer) {
+                if let Some(Armed { earliest, .. }) = self.hosts[node_index(*node)].timers.remove(&timer) {
                     self.now = self.now.max(earliest);
                     self.handle(*node, None, &Input::Timer(timer));
                 }
@@ -218,7 +218,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     pub(super) fn can(&self, action: &Action<N>) -> bool {
-        let is_up = |id: NodeId| self.nodes.get(place(id)).is_some_and(Option::is_some);
+        let is_up = |id: NodeId| self.nodes.get(node_index(id)).is_some_and(Option::is_some);
         let is_here = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
         match action {
             Action::Deliver(address) => match (address.to, self.flights.list.find(address)) {
@@ -242,7 +242,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     /// Returns this timer, if it is armed, or else the latest one with the same name. A timer may contain the number of a call, which
     /// changes when earlier calls are removed.
     pub(super) fn armed(&self, node: NodeId, timer: &N::Timer) -> Option<N::Timer> {
-        let armed = &self.stations[place(node)].timers;
+        let armed = &self.hosts[node_index(node)].timers;
         if armed.get(timer).is_some() {
             return Some(*timer);
         }
@@ -275,9 +275,9 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     ///
     /// A step that panics is never emitted, so its input is known only from the text of the violation.
     pub(super) fn possible_at(&self, node: NodeId) -> Vec<(Action<N>, String)> {
-        let Some(station) = self.stations.get(place(node)) else { return Vec::new() };
+        let Some(host) = self.hosts.get(node_index(node)) else { return Vec::new() };
         let mut possible = vec![(Action::Boot { node }, "booting".to_owned())];
-        for &(timer, _) in station.timers.iter() {
+        for &(timer, _) in host.timers.iter() {
             let input = Input::<N>::Timer(timer);
             possible.push((Action::Fire { node, timer }, describe_input(&self.observer, &input)));
         }
@@ -298,7 +298,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     /// Returns the timers that this node has armed, in the order in which they may fire.
     pub(super) fn armed_at(&self, node: NodeId) -> Vec<N::Timer> {
-        let timers = self.stations[place(node)].timers.as_slice();
+        let timers = self.hosts[node_index(node)].timers.as_slice();
         let order = ascending(timers.iter().map(|(_, armed)| armed.earliest).collect());
         order.into_iter().map(|place| timers[place].0).collect()
     }
@@ -310,8 +310,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         with_jitter: bool,
     ) -> Option<(Time, NodeId, N::Timer)> {
         let mut first: Option<(Time, NodeId, N::Timer)> = None;
-        for (id, station) in self.ids().into_iter().zip(&self.stations) {
-            for (timer, armed) in station.timers.as_slice() {
+        for (id, host) in self.ids().into_iter().zip(&self.hosts) {
+            for (timer, armed) in host.timers.as_slice() {
                 let due = if with_jitter { armed.drawn } else { armed.earliest };
                 if first.is_none_or(|(other, ..)| due < other) && counts(id) {
                     first = Some((due, id, *timer));
@@ -414,6 +414,6 @@ pub(super) fn first_word(text: &str) -> &str {
     text.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default()
 }
 
-fn place(id: NodeId) -> usize {
+fn node_index(id: NodeId) -> usize {
     (id.0 as usize).wrapping_sub(1)
 }

@@ -5,7 +5,7 @@ mod contract;
 mod determinism;
 mod disk;
 mod early;
-mod fair_weather;
+mod liveness_phase;
 mod faults;
 mod groups;
 mod journal;

@@ -8,7 +8,7 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, libra
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 mod states;
 
 type ChainNode = synod_chain_replication::Chain<Store>;
@@ -289,7 +289,7 @@ impl Simulated for Chain {
         label: ToString::to_string,
         describe: ChainEvent::describe,
         ask: ToString::to_string,
-        holds: rows::store_and_updates,
+        holds: state_view::store_and_updates,
     }
 
     fn invariants() -> Box<dyn Invariants<ChainNode>> {

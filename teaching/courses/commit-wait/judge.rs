@@ -22,7 +22,7 @@ use synod_transactions::spanner::{
 #[allow(dead_code, reason = "the judge needs only the usual requests")]
 mod clients;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 mod states;
 
 const X: Key = 0;
@@ -258,6 +258,6 @@ impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
     }
 
     fn holds() -> Option<Box<dyn Holds<Spanner>>> {
-        Some(Box::new(rows::rows))
+        Some(Box::new(state_view::rows))
     }
 }

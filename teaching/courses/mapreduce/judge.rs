@@ -11,7 +11,7 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, holds, library
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 mod states;
 
 type MapReduceNode = synod_mapreduce::MapReduce<TextJob>;
@@ -329,7 +329,7 @@ impl Simulated for MapReduce {
         describe: MapReduceEvent::describe,
         ask: clients::in_words,
         say: clients::said,
-        holds: rows::tasks,
+        holds: state_view::tasks,
     }
 
     fn request(_: ClientId, _: u64, draws: &mut Draws) -> TextJob {

@@ -9,7 +9,7 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore_up_to_
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 mod states;
 
 type Proposal = u64;
@@ -305,7 +305,7 @@ impl Simulated for Paxos {
     }
 
     fn holds() -> Option<Box<dyn film::Holds<PaxosNode>>> {
-        Some(Box::new(rows::register))
+        Some(Box::new(state_view::register))
     }
 
     fn label(message: &PaxosMessage<u64>) -> String {

@@ -13,7 +13,7 @@ use synod_raft::{Body, Config, RaftEvent, RaftMessage, Request, Response, Server
 use synod_simulator::KnobError;
 use synod_teaching_judge::{Done, Script, counted};
 
-use crate::{clients, rows};
+use crate::{clients, state_view};
 
 // `borrows` in lab.toml brings this file, which expects `EitherNode` in its parent.
 #[rustfmt::skip]
@@ -116,7 +116,7 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn holds() -> Option<Box<dyn Holds<FullNode>>> {
-        Some(Box::new(|node: &FullNode| rows::log(node, short::written)))
+        Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
     }
 
     fn label(message: &RaftMessage<Command>) -> String {

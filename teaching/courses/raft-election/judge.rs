@@ -10,7 +10,7 @@ use synod_teaching_judge::{CLAIM, Done, Trial, Verdict, explore_up_to_limit, lib
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 pub mod cluster;
 mod states;
 use cluster::{Cluster, FullNode, Lab, campaign, deliver_all, elect, put, settings};

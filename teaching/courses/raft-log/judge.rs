@@ -8,7 +8,7 @@ use synod_teaching_judge::{Done, Trial, Verdict, explore_up_to_limit, library::*
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 #[rustfmt::skip]
 pub mod cluster;
 mod states;

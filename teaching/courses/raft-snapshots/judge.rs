@@ -7,7 +7,7 @@ use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, script};
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 #[rustfmt::skip]
 pub mod cluster;
 mod states;

@@ -15,7 +15,7 @@ use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, plant, scrip
 #[rustfmt::skip]
 mod clients;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 #[rustfmt::skip]
 pub mod cluster;
 use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};

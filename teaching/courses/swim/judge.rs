@@ -13,7 +13,7 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, script};
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
 #[allow(dead_code, reason = "only the rows of the timeline are used")]
-mod story;
+mod summary;
 mod states;
 
 type SwimNode = Swim;
@@ -218,7 +218,7 @@ impl Simulated for Group {
     }
 
     fn holds() -> Option<Box<dyn film::Holds<Swim>>> {
-        Some(Box::new(story::rows))
+        Some(Box::new(summary::rows))
     }
 
     fn roles() -> Option<Box<dyn film::Roles<Swim>>> {

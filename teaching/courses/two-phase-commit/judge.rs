@@ -19,7 +19,7 @@ mod captions;
 #[rustfmt::skip]
 mod roles;
 #[rustfmt::skip]
-mod rows;
+mod state_view;
 mod states;
 
 type Cluster<'a> = Script<'a, TwoPhase>;
@@ -319,7 +319,7 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
 impl<P: CommitProtocol> Simulated for Commit<P> {
     forward! {
         request: clients::request,
-        typed: rows::typed,
+        typed: state_view::typed,
         promise: clients::promise(),
         properties: synod_atomic_commit::invariants::PROPERTIES,
         label: ToString::to_string,
@@ -327,7 +327,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         ask: ToString::to_string,
         say: ToString::to_string,
         roles: roles::CommitRoles::default(),
-        holds: rows::Votes::default(),
+        holds: state_view::Votes::default(),
     }
 
     fn invariants() -> Box<dyn Invariants<P>> {

@@ -17,7 +17,9 @@ use anstream::{eprintln, println};
 use synod_lab::styles::{BAD, DIM, GOOD};
 use synod_teaching_pointer::{Functions, install, plant};
 
-use crate::{Story, Trial, Verdict, play::play, recorded::RECORDING, story::caught, trial::ASKED_FOR_SEEDS};
+use crate::{
+    Story, Trial, Verdict, feedback::caught, play::play, recorded::RECORDING, trial::ASKED_FOR_SEEDS,
+};
 
 /// A part of a lab, as `lab.toml` describes it.
 #[derive(Clone, Copy, Debug)]

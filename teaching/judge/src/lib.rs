@@ -12,8 +12,8 @@
 //! | a plain function or a data type | [`holds`], [`Trial::cases`] |
 //!
 //! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test` runs in a student's project.
-mod story;
-pub use story::{CLAIM, Story, Verdict, holds};
+mod feedback;
+pub use feedback::{CLAIM, Story, Verdict, holds};
 
 mod trial;
 pub use trial::{Sweep, Trial, explore, explore_up_to_limit, timed};

@@ -14,7 +14,7 @@ use synod_lab::{
     simulator::Site,
 };
 
-use crate::{Verdict, holds, story::caught};
+use crate::{Verdict, feedback::caught, holds};
 
 /// The number of states for each scenario. They depend on no seed, because the recording is fixed.
 const STATES: usize = 1_000;

@@ -19,9 +19,9 @@ use synod_model_check::Scope;
 
 use crate::{
     Story, Verdict,
+    feedback::caught,
     flood::{FLOOD, within},
     holds,
-    story::caught,
 };
 
 /// The seeds and the threads with which a part is checked.

@@ -10,7 +10,7 @@ use synod_tests_child::Program;
 
 mod labs;
 mod open_labs;
-mod verbs;
+mod commands;
 mod moved;
 mod export;
 mod formats;

@@ -21,7 +21,7 @@ use crate::{
     attribute::{Attribute, key},
     ids::{hash, mix},
     narrator::{Home, Milestone, Round, Sort, Story, StoryId, class_of},
-    tell::loss_name,
+    span_builder::loss_name,
 };
 
 mod rounds;

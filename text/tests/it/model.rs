@@ -58,11 +58,11 @@ impl Trial {
         // The first to come is not the lowest number.
         let replica = |number| (Text::new(ProcessId(number)), Fugue::default());
         let mut trial = Trial([7, 2, 5].map(replica).into());
-        steps.iter().for_each(|step| trial.carry_out(step));
+        steps.iter().for_each(|step| trial.execute(step));
         trial
     }
 
-    fn carry_out(&mut self, step: &Step) {
+    fn execute(&mut self, step: &Step) {
         match step {
             Step::Insert { at, place, text } => {
                 let (ours, model) = &mut self.0[*at];
@@ -104,7 +104,7 @@ impl Trial {
     pub(crate) fn everybody_hears_of_all(&mut self) {
         for _ in 0..2 {
             for (from, to) in (0..REPLICAS).flat_map(|from| (0..REPLICAS).map(move |to| (from, to))) {
-                self.carry_out(&Step::Send { from, to });
+                self.execute(&Step::Send { from, to });
             }
         }
     }
@@ -120,7 +120,7 @@ proptest! {
     fn each_step_has_the_result_of_the_model(steps in steps(60)) {
         let mut trial = Trial::after(&[]);
         for step in &steps {
-            trial.carry_out(step);
+            trial.execute(step);
             trial.check();
         }
         trial.everybody_hears_of_all();

@@ -29,7 +29,7 @@ impl Place {
     /// Returns whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, so
     /// the cautious refusals do not apply there.
     pub(super) fn is_confirmed(&self) -> bool {
-        crate::shelf::is_packed_line(Path::new(&*self.file), self.line)
+        crate::spec_dir::is_packed_line(Path::new(&*self.file), self.line)
     }
 
     pub(crate) fn refuse(&self, construct: impl Into<String>) -> Fault {

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fmt::Display};
 use synod_atomic_commit::{CommitEvent, Decision, List, Response, Transaction, TxnId, Why};
 use synod_protocol::{ClientId, Effect, Input, Message as _, NodeId, Note, Step, StepKind, note};
 
-use super::{Commit, CommitProtocol, rows};
+use super::{Commit, CommitProtocol, state_view};
 use crate::{Simulated, film::Captions};
 
 #[derive(Debug, Default)]
@@ -51,7 +51,7 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
     }
 
     fn request(&self, transaction: &Transaction) -> Option<String> {
-        Some(rows::written(transaction))
+        Some(state_view::written(transaction))
     }
 
     fn response(&self, response: &Response) -> Option<String> {

@@ -5,11 +5,11 @@
 //! |---|---|
 //! | `protocols.rs` | where the three differ in the lab: their faults, their coverage goals, and how many nodes they need |
 //! | `clients.rs` | the workload and the consistency guarantee |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
 //! | `roles.rs` | who coordinates, who has promised, and who waits, for timelines |
 //! | `captions.rs` | the reasons that only a whole step shows, for the timeline and the debugger |
-//! | `rows.rs` | the votes that a node holds, for the timeline and the debugger, and what can be typed there |
+//! | `state_view.rs` | the votes that a node holds, for the timeline and the debugger, and what can be typed there |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the specs in `tla/atomic-commit/` |
@@ -26,11 +26,11 @@ use crate::{RunDefaults, Simulated, film::Captions};
 
 mod protocols;
 mod clients;
-mod situations;
-mod story;
+mod coverage;
+mod summary;
 mod roles;
 mod captions;
-mod rows;
+mod state_view;
 mod spans;
 mod scopes;
 mod conform;
@@ -73,18 +73,18 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     crate::forward! {
         request: clients::request,
         load: clients::load,
-        typed: rows::typed,
+        typed: state_view::typed,
         promise: clients::promise(),
         invariants: Watch::<P>::default(),
         properties: synod_atomic_commit::invariants::PROPERTIES,
-        sometimes: situations::CommitSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::CommitCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         ask: ToString::to_string,
         say: ToString::to_string,
         roles: roles::CommitRoles::default(),
-        holds: rows::Votes::default(),
-        summary: story::CommitSummary::default(),
+        holds: state_view::Votes::default(),
+        summary: summary::CommitSummary::default(),
         narrator: spans::CommitNarrator,
     }
 

@@ -18,7 +18,7 @@ use crate::RunDefaults;
 pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     /// The faults that the protocol tolerates.
     const FAULTS: &'static [Fault] = &Fault::DEFAULT;
-    /// The protocol's coverage goals, which `situations.rs` detects.
+    /// The protocol's coverage goals, which `coverage.rs` detects.
     const SOMETIMES: &'static [&'static str];
 
     /// Whether a participant in doubt may have to wait for a node that is down. If so, the run summary reports participants in doubt.

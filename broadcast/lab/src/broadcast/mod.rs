@@ -3,8 +3,8 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/broadcast/Broadcast.tla` |
@@ -23,14 +23,14 @@ use crate::{
     film::{Captions, Described, Holds, MOST_CELLS, Rank, Role, Roles, Row},
 };
 
-mod situations;
-mod story;
+mod coverage;
+mod summary;
 mod spans;
 mod scopes;
 mod conform;
 
 pub use spans::BroadcastNarrator;
-pub use story::BroadcastSummary;
+pub use summary::BroadcastSummary;
 
 /// Broadcast, for use in tests and in the algorithm registry.
 #[derive(Debug)]
@@ -63,8 +63,8 @@ impl Algorithm for Broadcast {
 
 impl Simulated for Broadcast {
     crate::forward! {
-        sometimes: situations::BroadcastSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::BroadcastCoverage::default(),
+        predicates: coverage::predicates(),
         summary: BroadcastSummary::default(),
         narrator: BroadcastNarrator::default(),
     }

@@ -13,8 +13,8 @@ use crate::{
     film::{Captions, Described, Holds, MOST_CELLS, Row},
 };
 
-mod situations;
-mod story;
+mod coverage;
+mod summary;
 mod scopes;
 mod conform;
 
@@ -53,11 +53,11 @@ impl Simulated for Bracha {
     crate::forward! {
         invariants: Watch::<u64>::default(),
         properties: watch::PROPERTIES,
-        sometimes: situations::Situations,
+        sometimes: coverage::CoverageGoals,
         label: ToString::to_string,
         describe: BrachaEvent::describe,
-        summary: story::Totals::default(),
-        narrator: story::Calls::default(),
+        summary: summary::Totals::default(),
+        narrator: summary::Calls::default(),
     }
 
     /// Calls have different values, so that twins equivocate.

@@ -19,8 +19,8 @@ use crate::{
 };
 
 mod liar;
-mod situations;
-mod shown;
+mod coverage;
+mod state_view;
 mod spans;
 mod scopes;
 mod conform;
@@ -68,11 +68,11 @@ impl Simulated for Pbft {
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: pbft::PROPERTIES,
-        sometimes: situations::PbftSometimes,
+        sometimes: coverage::PbftCoverage,
         label: ToString::to_string,
         describe: Event::describe,
         ask: ToString::to_string,
-        holds: shown::rows,
+        holds: state_view::rows,
         narrator: spans::PbftNarrator::default(),
     }
 
@@ -167,7 +167,7 @@ impl Simulated for Pbft {
     ];
 
     fn captions() -> Option<Box<dyn Captions<PbftNode>>> {
-        Some(Box::new(shown::ByRequests::default()))
+        Some(Box::new(state_view::ByRequests::default()))
     }
 
     const LECTURE: &'static str = include_str!("lecture.toml");

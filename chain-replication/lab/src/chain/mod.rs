@@ -3,9 +3,9 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the specs `tla/chain-replication/ChainReplication.tla` and `Craq.tla` |
@@ -33,15 +33,17 @@ use crate::{
     key_value,
 };
 
-mod situations;
-mod story;
-pub mod rows;
+mod coverage;
+mod summary;
+pub mod state_view;
+/// The released name of [`state_view`].
+pub use state_view as rows;
 mod spans;
 mod scopes;
 mod conform;
 
 pub use spans::ChainNarrator;
-pub use story::ChainSummary;
+pub use summary::ChainSummary;
 
 /// Chain replication, where the tail answers all reads (van Renesse & Schneider 2004).
 pub type Chain = ChainReplication<AtTheTail>;
@@ -123,12 +125,12 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_chain_replication::invariants::PROPERTIES,
-        sometimes: situations::ChainSometimes::new(R::READS),
-        predicates: situations::predicates(),
+        sometimes: coverage::ChainCoverage::new(R::READS),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: ChainEvent::describe,
         ask: ToString::to_string,
-        holds: rows::store_and_updates,
+        holds: state_view::store_and_updates,
         summary: ChainSummary::default(),
         narrator: ChainNarrator::default(),
     }

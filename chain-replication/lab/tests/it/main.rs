@@ -2,7 +2,7 @@
 use synod_chain_replication_lab::chain::{Chain, Craq};
 use synod_lab_checks as checks;
 
-mod rows;
+mod state_view;
 mod settings;
 mod spans;
 

@@ -10,9 +10,9 @@
 //! | `node.rs` | a node: a server of the chain or a master; its messages, records and events are those of the two crates |
 //! | `master.rs` | how a master lets Raft decide who is in the chain |
 //! | `watch.rs` | the invariants |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a node's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a node's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
@@ -37,15 +37,15 @@ use crate::{
 mod node;
 mod master;
 mod watch;
-mod situations;
-mod story;
-mod rows;
+mod coverage;
+mod summary;
+mod state_view;
 mod spans;
 
 pub use master::Master;
 pub use node::{ChainRaftNode, Config, Disk, Event, Link, MASTER, Message, Record, Timer, View};
 pub use spans::ChainRaftNarrator;
-pub use story::ChainRaftSummary;
+pub use summary::ChainRaftSummary;
 pub use watch::Watch;
 
 /// The name of this type in version 0.1.0.
@@ -108,10 +108,10 @@ impl Simulated for ChainRaft {
         promise: key_value::promise(),
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
-        sometimes: situations::ChainRaftSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::ChainRaftCoverage::default(),
+        predicates: coverage::predicates(),
         ask: ToString::to_string,
-        holds: rows::of,
+        holds: state_view::of,
         summary: ChainRaftSummary::default(),
         narrator: ChainRaftNarrator::default(),
     }

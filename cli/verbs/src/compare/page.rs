@@ -13,7 +13,7 @@ use super::{
     figures::{CRASH_AT, CROWDED, LENGTHS, MANY, MIXED, SERVERS, SERVICE, WRITE_SHARES},
     plots,
 };
-use crate::verbs::grouped;
+use crate::commands::grouped;
 
 /// A Markdown file, and the plots that it shows.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,10 +10,10 @@ use synod_lab_core::{Spec, conform::recorded::Recorded};
 
 use super::ConformArgs;
 use crate::{
+    commands::{algorithm_in, progress_bar, ticking},
     exit::Exit,
     failure::Failure,
     spec::complain,
-    verbs::{algorithm_in, progress_bar, ticking},
 };
 
 pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {

@@ -25,7 +25,7 @@ pub(crate) struct Judgement {
     operations: usize,
     /// The history, until `ask_for_more` takes it to check weaker models.
     history: Option<History>,
-    finding: Judged,
+    finding: OperationsVerdict,
     pub(super) tally: Tally,
     /// The lines below the verdict: the counterexample and the weaker models, or what to do about an undecided history.
     pub(super) shown: Vec<String>,
@@ -37,7 +37,7 @@ pub(crate) struct Judgement {
 
 /// The model that was checked, and the verdict.
 #[derive(Debug)]
-enum Judged {
+enum OperationsVerdict {
     /// There was nothing to check, for this reason.
     Nothing(&'static str),
     /// The verdict on linearizability. If it does not hold and the user named no model, there are also the verdicts on weaker
@@ -78,10 +78,11 @@ impl Judgement {
         };
         let splits = Splits::of(&columns, options, &check_split);
         let (mut finding, reached) = find(text, &history, args, options);
-        let model = if let Judged::Model(model, _) = finding { model } else { Consistency::Linearizable };
+        let model =
+            if let OperationsVerdict::Model(model, _) = finding { model } else { Consistency::Linearizable };
         let on_keys = splits.compare(finding.exit(), &model.to_string())?;
         let overdraft = match finding {
-            Judged::Linearizability(..) if finding.exit() != Exit::Violated => {
+            OperationsVerdict::Linearizability(..) if finding.exit() != Exit::Violated => {
                 responses::negative_balance(&history, args.negative_balances)?
             }
             _ => None,
@@ -89,27 +90,31 @@ impl Judgement {
         // Hints and weaker models come from the bank's model, which allows an overdraft.
         let has_more = overdraft.is_none();
         if let Some(violation) = overdraft {
-            finding = Judged::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
+            finding = OperationsVerdict::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
         }
         if finding.exit() == Exit::Holds
             && let Some(why) = responses::nothing_to_check(&history)
         {
-            finding = Judged::Nothing(why);
+            finding = OperationsVerdict::Nothing(why);
         }
-        if let (Some(page), Judged::Linearizability(verdict, _)) = (&args.html, &finding) {
+        if let (Some(page), OperationsVerdict::Linearizability(verdict, _)) = (&args.html, &finding) {
             write_page(page, path, &history, verdict)
                 .map_err(|error| Refusal::NoPage(page.clone(), error))?;
         }
         let numbers = match &finding {
-            Judged::Linearizability(Verdict::NotLinearizable(violation), _) => &violation.counterexample[..],
-            Judged::Model(_, models::Judgement::Violated(contradiction)) => &contradiction.operations,
+            OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), _) => {
+                &violation.counterexample[..]
+            }
+            OperationsVerdict::Model(_, models::Judgement::Violated(contradiction)) => {
+                &contradiction.operations
+            }
             _ => &[],
         };
         let shown = match &finding {
-            Judged::Linearizability(Verdict::NotLinearizable(violation), _) => {
+            OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 details::counterexample(&history, numbers, Some(violation.stuck))
             }
-            Judged::Linearizability(Verdict::Unknown { why, .. }, _) => {
+            OperationsVerdict::Linearizability(Verdict::Unknown { why, .. }, _) => {
                 details::undecided(&history, *why, reached)
             }
             _ => details::counterexample(&history, numbers, None),
@@ -134,7 +139,9 @@ impl Judgement {
     /// user named one model. Both share the time that the verdict left, and the hint comes first because it may undo the verdict.
     pub(super) fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
         let Some(history) = self.history.take() else { return String::new() };
-        let Judged::Linearizability(Verdict::NotLinearizable(violation), weaker) = &mut self.finding else {
+        let OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), weaker) =
+            &mut self.finding
+        else {
             return String::new();
         };
         let mut text = hints::of(&history, violation, args.initial.is_some(), options).unwrap_or_default();
@@ -148,21 +155,25 @@ impl Judgement {
 
     /// Returns whether there was something for a page to show.
     pub(super) fn has_page(&self) -> bool {
-        matches!(self.finding, Judged::Linearizability(..))
+        matches!(self.finding, OperationsVerdict::Linearizability(..))
     }
 
     pub(super) fn text(&self) -> String {
         let Judgement { data_type, operations, finding, .. } = self;
         let found = match finding {
-            Judged::Nothing(why) if *operations == 0 => return format!("? not checked: {why}"),
-            Judged::Nothing(why) => format!("? not checked: {why}"),
-            Judged::Linearizability(Verdict::Linearizable { .. }, _) => "✓ linearizable".to_owned(),
-            Judged::Linearizability(Verdict::NotLinearizable(violation), _) => {
+            OperationsVerdict::Nothing(why) if *operations == 0 => return format!("? not checked: {why}"),
+            OperationsVerdict::Nothing(why) => format!("? not checked: {why}"),
+            OperationsVerdict::Linearizability(Verdict::Linearizable { .. }, _) => {
+                "✓ linearizable".to_owned()
+            }
+            OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 format!("✗ not linearizable: {violation}")
             }
-            Judged::Linearizability(Verdict::Unknown { why, .. }, _) => format!("? not decided: {why}"),
-            Judged::Linearizability(other, _) => format!("? {other:?}"),
-            Judged::Model(model, found) => consistency::text(*model, found),
+            OperationsVerdict::Linearizability(Verdict::Unknown { why, .. }, _) => {
+                format!("? not decided: {why}")
+            }
+            OperationsVerdict::Linearizability(other, _) => format!("? {other:?}"),
+            OperationsVerdict::Model(model, found) => consistency::text(*model, found),
         };
         format!("{} on {data_type}: {found}", styles::count(*operations as u64, "operation"))
     }
@@ -170,11 +181,11 @@ impl Judgement {
     pub(super) fn json(&self) -> Value {
         let mut members = json!({ "model": self.data_type.name(), "operations": self.operations });
         match &self.finding {
-            Judged::Nothing(why) => {
+            OperationsVerdict::Nothing(why) => {
                 members["verdict"] = "unknown".into();
                 members["unknown"] = json!({ "why": why, "prefix": [] });
             }
-            Judged::Linearizability(verdict, weaker) => {
+            OperationsVerdict::Linearizability(verdict, weaker) => {
                 let (word, found) = verdict_json(verdict);
                 members["verdict"] = word.into();
                 members[word] = found;
@@ -182,7 +193,7 @@ impl Judgement {
                     members["weaker"] = weaker.json();
                 }
             }
-            Judged::Model(model, found) => {
+            OperationsVerdict::Model(model, found) => {
                 let (word, found) = consistency::json(found);
                 members["consistency"] = model.name().into();
                 members["verdict"] = word.into();
@@ -200,13 +211,13 @@ impl Judgement {
     }
 }
 
-impl Judged {
+impl OperationsVerdict {
     fn exit(&self) -> Exit {
         match self {
-            Judged::Linearizability(Verdict::Linearizable { .. }, _) => Exit::Holds,
-            Judged::Linearizability(Verdict::NotLinearizable(_), _) => Exit::Violated,
-            Judged::Nothing(_) | Judged::Linearizability(..) => Exit::Inconclusive,
-            Judged::Model(_, found) => consistency::exit(found),
+            OperationsVerdict::Linearizability(Verdict::Linearizable { .. }, _) => Exit::Holds,
+            OperationsVerdict::Linearizability(Verdict::NotLinearizable(_), _) => Exit::Violated,
+            OperationsVerdict::Nothing(_) | OperationsVerdict::Linearizability(..) => Exit::Inconclusive,
+            OperationsVerdict::Model(_, found) => consistency::exit(found),
         }
     }
 }
@@ -242,18 +253,23 @@ fn refuse_unfamiliar_words(
     Err(outcomes::refusal(tally, &args.outcome))
 }
 
-fn remarks(history: &History, finding: &Judged, is_type_given: bool, options: &Options) -> Vec<String> {
+fn remarks(
+    history: &History,
+    finding: &OperationsVerdict,
+    is_type_given: bool,
+    options: &Options,
+) -> Vec<String> {
     let left_out = match history.lines_left_out() {
         0 => None,
         1 => Some("1 line was left out, because it is not an operation".to_owned()),
         count => Some(format!("{count} lines were left out, because they are not operations")),
     };
     let on_times = match finding {
-        Judged::Linearizability(verdict, _) => history.remark_on_times(verdict),
+        OperationsVerdict::Linearizability(verdict, _) => history.remark_on_times(verdict),
         _ => None,
     };
     let on_owners = match finding {
-        Judged::Linearizability(Verdict::Linearizable { .. }, _) if !is_type_given => {
+        OperationsVerdict::Linearizability(Verdict::Linearizable { .. }, _) if !is_type_given => {
             hints::on_owners(history, options)
         }
         _ => None,
@@ -281,15 +297,20 @@ const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt
 pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
 /// Checks the history. If that is not decided, it also returns the operation that the search had come to.
-fn find(text: &str, history: &History, args: &LinArgs, options: &Options) -> (Judged, Option<usize>) {
+fn find(
+    text: &str,
+    history: &History,
+    args: &LinArgs,
+    options: &Options,
+) -> (OperationsVerdict, Option<usize>) {
     if history.is_empty() && !history.tally().is_empty() {
-        return (Judged::Nothing("no operation succeeded"), None);
+        return (OperationsVerdict::Nothing("no operation succeeded"), None);
     }
     if history.is_empty() {
-        return (Judged::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None);
+        return (OperationsVerdict::Nothing(if text.is_empty() { EMPTY } else { NOTHING_RECORDED }), None);
     }
     if history.operations().all(|operation| operation.returned.is_none()) {
-        return (Judged::Nothing(NOTHING_ANSWERED), None);
+        return (OperationsVerdict::Nothing(NOTHING_ANSWERED), None);
     }
     let options = options.clone();
     match args.consistency {
@@ -301,11 +322,11 @@ fn find(text: &str, history: &History, args: &LinArgs, options: &Options) -> (Ju
             } else {
                 options
             };
-            return (Judged::Model(model, check_consistency(history, model, &options)), None);
+            return (OperationsVerdict::Model(model, check_consistency(history, model, &options)), None);
         }
     }
     let Checked { verdict, reached, .. } = check_how_far(history, &options);
-    (Judged::Linearizability(verdict, None), reached)
+    (OperationsVerdict::Linearizability(verdict, None), reached)
 }
 
 /// The step limit for a requested weaker model without `--timeout`, which amounts to about a minute.

@@ -122,7 +122,7 @@ fn changed(client: &Client, change: &Change, timeout: Duration) -> Result<(Vec<u
 
 pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failure> {
     if let Admin::Recovery(task) = &task {
-        return super::recovery::carry_out(task, &reach.config, reach.timeout);
+        return super::recovery::execute(task, &reach.config, reach.timeout);
     }
     let config = reach.config.read()?;
     match task {

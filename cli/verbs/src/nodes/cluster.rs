@@ -28,9 +28,9 @@ use super::{
 };
 use crate::{
     args,
+    commands::interruptible,
     exit::{self, Exit},
     failure::Failure,
-    verbs::interruptible,
 };
 
 mod links;

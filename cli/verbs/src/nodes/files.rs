@@ -16,9 +16,9 @@ use synod_runtime::{
 use super::{ConfigArg, duration};
 use crate::{
     algorithms,
+    commands::grouped,
     exit::{self, Exit},
     failure::Failure,
-    verbs::grouped,
 };
 
 const CERTS_EXAMPLES: &str = "\

@@ -20,7 +20,7 @@ use synod_runtime::{
 };
 
 use super::{ConfigArg, node_id, settings};
-use crate::{algorithms, exit::Exit, failure::Failure, verbs::grouped};
+use crate::{algorithms, commands::grouped, exit::Exit, failure::Failure};
 
 const RESTORE_EXAMPLES: &str = "\
 Examples:
@@ -51,7 +51,7 @@ pub(super) enum Task {
     },
 }
 
-pub(super) fn carry_out(task: &Task, config: &ConfigArg, timeout: Duration) -> Result<Exit, Failure> {
+pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Result<Exit, Failure> {
     match task {
         Task::Backup { file } => take(&config.read()?, file, timeout)?,
         Task::Restore { source: path, check: true, .. } => {

@@ -31,9 +31,9 @@ use super::{
 };
 use crate::{
     args,
+    commands::{grouped, interruptible},
     exit::{self, Exit},
     failure::Failure,
-    verbs::{grouped, interruptible},
 };
 
 const EXAMPLES: &str = "\

@@ -33,7 +33,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     let engine = engine(args).unwrap_or(Engine::TlaChecker);
     let models = choose(&shelf, args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
     if args.mutate {
-        return Ok(mutate::of_shelf(args, &shelf, &models));
+        return Ok(mutate::of_spec_dir(args, &shelf, &models));
     }
     let mut filmed = Filmed::new(args)?;
     let mut worst = Exit::Holds;

@@ -26,7 +26,7 @@ pub(super) fn of_module(args: &SpecArgs, file: &Path) -> Exit {
     exit.unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
 }
 
-pub(super) fn of_shelf(args: &SpecArgs, shelf: &SpecDir, models: &[&Model]) -> Exit {
+pub(super) fn of_spec_dir(args: &SpecArgs, shelf: &SpecDir, models: &[&Model]) -> Exit {
     let used: Vec<_> = models.iter().filter(|it| it.breaks.is_none() || it.cfg.contains(".wit_")).collect();
     let folders = used.chunk_by(|one, other| one.algorithm() == other.algorithm());
     let folders: Vec<_> = folders.map(|models| models.iter().map(|it| shelf.module(it)).collect()).collect();

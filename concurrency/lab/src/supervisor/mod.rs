@@ -3,8 +3,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `workload.rs` | the random trees of a sweep, and the crashes that clients ask for |
-//! | `situations.rs` | the coverage goals of a sweep and of the model checker |
-//! | `words.rs` | events, signals and processes in summaries and timelines |
+//! | `coverage.rs` | the coverage goals of a sweep and of the model checker |
+//! | `display.rs` | events, signals and processes in summaries and timelines |
 //! | `spans.rs` | one trace in Jaeger for each restart |
 //! | `scopes.rs` | the trees that the model checker explores |
 //! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
@@ -22,8 +22,8 @@ use crate::{
 };
 
 mod workload;
-mod situations;
-mod words;
+mod coverage;
+mod display;
 mod spans;
 mod scopes;
 mod conform;
@@ -65,12 +65,12 @@ impl Simulated for Supervisor {
         load: workload::load,
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
-        sometimes: situations::Situations,
-        label: words::label,
-        describe: words::describe,
+        sometimes: coverage::CoverageGoals,
+        label: display::label,
+        describe: display::describe,
         ask: workload::written,
-        roles: words::role,
-        holds: words::rows,
+        roles: display::role,
+        holds: display::rows,
         narrator: spans::Restarts::default(),
     }
 
@@ -119,7 +119,7 @@ impl Simulated for Supervisor {
         Some(Box::new(Described::<Process> {
             request: |request| Some(Self::format_request(request)),
             response: |found| Some(Self::format_response(found)),
-            message: |packet| Some((words::label(packet), Look::Plain)),
+            message: |packet| Some((display::label(packet), Look::Plain)),
             opens_lecture: |step| {
                 let is_it = |effect: &Effect<Process>| {
                     matches!(

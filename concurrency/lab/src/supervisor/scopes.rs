@@ -5,7 +5,7 @@ use synod_concurrency::{Command, Config, Phase, Process, Request, Restart, Strat
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Node, Violation};
 
-use super::{Supervisor, situations};
+use super::{Supervisor, coverage};
 use crate::explore::Explored;
 
 impl Explored for Supervisor {
@@ -77,10 +77,10 @@ const AT_REST: &str = "At Rest";
 impl Watch<Process> for Memory {
     const ALWAYS: &'static [&'static str] =
         &["One Life", "Start Order", "Stop Order", "Temporary Once", "Intensity", "No Orphan", AT_REST];
-    const SOMETIMES: &'static [&'static str] = situations::NAMES;
+    const SOMETIMES: &'static [&'static str] = coverage::NAMES;
 
     fn watch(&mut self, moment: &Moment<'_, Process>, seen: &mut Seen) -> Result<(), Violation> {
-        moment.effects.iter().filter_map(situations::reached).for_each(|name| seen.see(name));
+        moment.effects.iter().filter_map(coverage::reached).for_each(|name| seen.see(name));
         let at = |place| moment.others().find(|(id, _)| *id == place).map(|(_, process)| process);
         self.0.step(moment.after, moment.effects, &at)
     }

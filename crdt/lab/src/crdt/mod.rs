@@ -4,8 +4,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger, and what can be typed there |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger, and what can be typed there |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariant |
 //! | `conform.rs` | steps as actions of the spec `tla/crdt/DeltaSet.tla` |
@@ -28,8 +28,8 @@ use crate::{
 };
 
 mod clients;
-mod situations;
-mod rows;
+mod coverage;
+mod state_view;
 mod spans;
 mod scopes;
 mod conform;
@@ -63,13 +63,13 @@ impl Algorithm for Crdt {
 impl Simulated for Crdt {
     crate::forward! {
         load: clients::load,
-        typed: rows::typed,
+        typed: state_view::typed,
         // A replica has the causes of its updates, and the board that these updates give.
         invariants: History::<Board>::default(),
         properties: History::<Board>::PROPERTIES,
-        sometimes: situations::CrdtSometimes::default(),
-        predicates: situations::predicates(),
-        holds: rows::elements,
+        sometimes: coverage::CrdtCoverage::default(),
+        predicates: coverage::predicates(),
+        holds: state_view::elements,
         narrator: spans::CrdtNarrator,
     }
 
@@ -139,7 +139,7 @@ impl Simulated for Crdt {
 
     fn captions() -> Option<Box<dyn Captions<CrdtNode>>> {
         Some(Box::new(Described::<CrdtNode> {
-            request: |request| Some(rows::written(request)),
+            request: |request| Some(state_view::written(request)),
             opens_lecture: |step| {
                 step.what
                     .effects()

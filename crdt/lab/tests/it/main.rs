@@ -2,7 +2,7 @@
 use synod_crdt_lab::crdt::Crdt;
 use synod_lab_checks as checks;
 
-mod rows;
+mod state_view;
 
 #[test]
 fn a_sweep_of_crdt_holds() {

@@ -3,8 +3,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload and its checker |
-//! | `situations.rs` | coverage goals, and the hops that `synod measure` counts |
-//! | `shown.rs` | the rows of the timeline, and the spans |
+//! | `coverage.rs` | coverage goals, and the hops that `synod measure` counts |
+//! | `state_view.rs` | the rows of the timeline, and the spans |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/dht/Chord.tla` |
 use std::time::Duration;
@@ -24,8 +24,8 @@ use crate::{
 };
 
 mod clients;
-mod situations;
-mod shown;
+mod coverage;
+mod state_view;
 mod scopes;
 mod conform;
 
@@ -65,14 +65,14 @@ impl Simulated for Chord {
         promise: clients::promise(),
         invariants: Watch::default(),
         properties: &[watch::SILENCE, watch::PRINCIPALS, watch::ORDERED_LISTS, watch::SINGLE_HOLDER],
-        sometimes: situations::Situations,
+        sometimes: coverage::CoverageGoals,
         label: ToString::to_string,
         describe: ChordEvent::describe,
         ask: ToString::to_string,
         say: ToString::to_string,
-        roles: shown::role,
-        holds: shown::rows,
-        narrator: shown::ChordNarrator,
+        roles: state_view::role,
+        holds: state_view::rows,
+        narrator: state_view::ChordNarrator,
     }
 
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
@@ -131,7 +131,7 @@ impl Simulated for Chord {
     }
 
     fn meter(_: &Config) -> Option<Box<dyn Meter<ChordNode>>> {
-        Some(Box::new(situations::Hops::default()))
+        Some(Box::new(coverage::Hops::default()))
     }
 
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
@@ -144,10 +144,10 @@ impl Simulated for Chord {
             response: |response| Some(response.to_string()),
             in_step: |step, event| {
                 let is_served = matches!(event, ChordEvent::Read { .. } | ChordEvent::Wrote { .. });
-                let hops = shown::hops(step).filter(|hops| is_served && *hops > 1)?;
+                let hops = state_view::hops(step).filter(|hops| is_served && *hops > 1)?;
                 Some(event.describe().because(format!("the lookup has found it in {hops} hops")))
             },
-            opens_lecture: |step| shown::hops(step) >= Some(3),
+            opens_lecture: |step| state_view::hops(step) >= Some(3),
             ..Described::by(Self::describe)
         }))
     }

@@ -3,8 +3,8 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `situations.rs` | the coverage goals of a sweep, and the conditions that scenarios can wait for |
-//! | `story.rs` | the summary of a run, and the rows of the timeline |
+//! | `coverage.rs` | the coverage goals of a sweep, and the conditions that scenarios can wait for |
+//! | `summary.rs` | the summary of a run, and the rows of the timeline |
 //! | `meter.rs` | residue, traffic and delay, for `synod measure` |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
@@ -28,8 +28,8 @@ use crate::{
     only_setting,
 };
 
-mod situations;
-mod story;
+mod coverage;
+mod summary;
 mod meter;
 mod spans;
 mod scopes;
@@ -67,12 +67,12 @@ impl Algorithm for Rumour {
 impl Simulated for Rumour {
     crate::forward! {
         properties: invariants::ALL,
-        sometimes: situations::RumourSometimes,
-        predicates: situations::predicates(),
+        sometimes: coverage::RumourCoverage,
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: RumourEvent::describe,
-        holds: story::rows,
-        summary: story::RumourSummary::default(),
+        holds: summary::rows,
+        summary: summary::RumourSummary::default(),
         narrator: spans::RumourNarrator::default(),
     }
 

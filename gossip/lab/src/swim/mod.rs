@@ -4,8 +4,8 @@
 //! | file | contents |
 //! |---|---|
 //! | `detection.rs` | the guarantees of the failure detector, which only runs check |
-//! | `situations.rs` | the coverage goals of a sweep, and the conditions that scenarios can wait for |
-//! | `story.rs` | the summary of a run, and the rows of the timeline |
+//! | `coverage.rs` | the coverage goals of a sweep, and the conditions that scenarios can wait for |
+//! | `summary.rs` | the summary of a run, and the rows of the timeline |
 //! | `meter.rs` | detection times, false alarms and load, for `synod measure` |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
@@ -32,8 +32,8 @@ use crate::{
 };
 
 mod detection;
-mod situations;
-mod story;
+mod coverage;
+mod summary;
 mod meter;
 mod spans;
 mod scopes;
@@ -79,12 +79,12 @@ const USUAL_LEAVES: u64 = 3;
 impl Simulated for Swim {
     crate::forward! {
         invariants: (Watch::default(), detection::Detection::default()),
-        sometimes: situations::SwimSometimes,
-        predicates: situations::predicates(),
+        sometimes: coverage::SwimCoverage,
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: SwimEvent::describe,
-        holds: story::rows,
-        summary: story::SwimSummary::default(),
+        holds: summary::rows,
+        summary: summary::SwimSummary::default(),
         narrator: spans::SwimNarrator::default(),
     }
 

@@ -19,7 +19,7 @@ use tracing::dispatcher::with_default;
 
 use super::{
     kept::Test,
-    steps::{Line, Tell},
+    steps::{CollectSteps, Line},
 };
 use crate::{
     Subject, context, step_log,
@@ -76,7 +76,7 @@ pub(super) fn sweep(
 }
 
 /// Repeats a run that hangs, and returns the last step that finished.
-pub(super) fn last_step(tell: Tell, config: Config, look: Duration) -> Option<String> {
+pub(super) fn last_step(tell: CollectSteps, config: Config, look: Duration) -> Option<String> {
     let lines: Arc<Mutex<Vec<Line>>> = Arc::default();
     let (theirs, context) = (lines.clone(), context::current());
     thread::spawn(move || context::with(context, || tell(&config, &theirs)));

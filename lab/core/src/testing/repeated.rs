@@ -3,11 +3,11 @@ use std::sync::{Mutex, PoisonError};
 
 use synod_simulator::Config;
 
-use super::steps::{Line, Tell};
+use super::steps::{CollectSteps, Line};
 use crate::differing::beside;
 
 /// Runs a configuration twice, and describes the first difference, if there is one.
-pub(super) fn difference(tell: Tell, config: &Config) -> Option<String> {
+pub(super) fn difference(tell: CollectSteps, config: &Config) -> Option<String> {
     let run = || {
         let lines = Mutex::default();
         tell(config, &lines);

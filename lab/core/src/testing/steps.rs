@@ -13,18 +13,18 @@ use crate::{
 pub(super) type Line = (String, Vec<String>);
 
 /// Runs a configuration, and appends each step when it has finished.
-pub(super) type Tell = fn(&Config, &Mutex<Vec<Line>>);
+pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<Line>>);
 
 pub(super) fn tell<A: Simulated>(config: &Config, lines: &Mutex<Vec<Line>>) {
-    let told = RefCell::new(Told::<A>(lines, PhantomData));
+    let told = RefCell::new(StepCollector::<A>(lines, PhantomData));
     if let Ok(run) = simulation::<A>(config, drawn::<A>(config), &told) {
         run.run();
     }
 }
 
-struct Told<'a, A>(&'a Mutex<Vec<Line>>, PhantomData<fn() -> A>);
+struct StepCollector<'a, A>(&'a Mutex<Vec<Line>>, PhantomData<fn() -> A>);
 
-impl<A: Simulated> Observer<A::Node> for Told<'_, A> {
+impl<A: Simulated> Observer<A::Node> for StepCollector<'_, A> {
     fn observe(&mut self, step: &Step<'_, A::Node>, _: Nodes<'_, A::Node>) -> Result<(), Violation> {
         let at = step.at;
         let what = match (step.place, &step.what) {

@@ -10,7 +10,7 @@ use super::{
     repeated,
     report::report,
     say,
-    steps::{self, Tell},
+    steps::{self, CollectSteps},
     subject,
 };
 use crate::{
@@ -54,7 +54,7 @@ const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes
 #[derive(Clone, Debug)]
 pub struct Sweep {
     subject: &'static Subject,
-    tell: Tell,
+    tell: CollectSteps,
     test: Test,
     look: Duration,
     shrinks_for: Duration,

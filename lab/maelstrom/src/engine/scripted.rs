@@ -8,7 +8,7 @@ use super::{
     Broken, Engine, Event,
     routing::{End, Packet},
 };
-use crate::{Call, Judged, Plan, Start, Test, files, trace::Trace};
+use crate::{Call, CheckedRun, Plan, Start, Test, files, trace::Trace};
 
 /// A message between two nodes that has spent its latency, and waits for the script.
 #[derive(Debug)]
@@ -40,7 +40,7 @@ impl Test {
         up: usize,
         folder: Option<&Path>,
         script: &mut dyn FnMut(&mut Scripted<'_>),
-    ) -> io::Result<Judged> {
+    ) -> io::Result<CheckedRun> {
         let (plan, logs) = (Plan { items: Vec::new(), end: 0 }, folder.map(files::prepare).transpose()?);
         let mut engine = self.engine(&plan, Some(start), logs.as_deref(), Trace::new(folder.is_some()));
         engine.processes[up..].iter_mut().for_each(|process| process.kills = 1);

@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc, time::Duration};
 use insta::assert_snapshot;
 use serde_json::json;
 use synod_lab_maelstrom::{
-    Fault, Judged, Nemesis, Outcome, Plan, Planned, Test, Timing, Verdict, workloads::Name,
+    CheckedRun, Fault, Nemesis, Outcome, Plan, Planned, Test, Timing, Verdict, workloads::Name,
 };
 use synod_tests_child::labelled;
 
@@ -17,7 +17,7 @@ fn hello(millis: u64, client: usize) -> Planned {
     request(millis, client, json!({"type": "echo", "echo": "hello"}))
 }
 
-fn outcomes(judged: &Judged) -> Vec<Outcome> {
+fn outcomes(judged: &CheckedRun) -> Vec<Outcome> {
     judged.run.calls.iter().map(|call| call.outcome).collect()
 }
 
@@ -177,7 +177,7 @@ fn seeded_timing_spreads_a_burst_and_keeps_its_order() {
 fn a_run_keeps_a_bounded_amount_of_messages() {
     let mut test = test(Name::Echo, 2);
     test.most_kept_bytes = 1 << 20;
-    let is_flood = |test: &Test, judged: Judged| {
+    let is_flood = |test: &Test, judged: CheckedRun| {
         judged.verdict == Verdict::Broken && judged.explain(test).contains("may take 1 MiB")
     };
     let chatty = |node: &mut Node| {

@@ -1,6 +1,6 @@
 //! A correct log is valid, and each kind of error is found.
 use serde_json::{Value, json};
-use synod_lab_maelstrom::{Judged, Timing, workloads::Name};
+use synod_lab_maelstrom::{CheckedRun, Timing, workloads::Name};
 
 use crate::node::{Node, doubted, invalid, list, run, test, unknown, valid};
 
@@ -32,7 +32,7 @@ fn answer(node: &mut Node) -> Value {
 }
 
 /// Runs a correct node whose replies to requests of this type pass through `bug`.
-fn with(kind: &'static str, bug: fn(&mut Node, &mut Value)) -> Judged {
+fn with(kind: &'static str, bug: fn(&mut Node, &mut Value)) -> CheckedRun {
     run(&test(Name::Kafka, 1), move |node| {
         let mut reply = answer(node);
         if node.kind() == kind {

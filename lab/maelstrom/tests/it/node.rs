@@ -8,7 +8,7 @@ use std::{
 
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{
-    Action, Fault, Judged, Mode, Plan, Planned, Report, Test, Verdict,
+    Action, CheckedRun, Fault, Mode, Plan, Planned, Report, Test, Verdict,
     programs::{Launch, Output, Program, Stopped},
     workloads::{Name, Options},
 };
@@ -132,11 +132,11 @@ pub(crate) fn test_with(workload: Name, options: Options, nodes: usize) -> Test 
     test
 }
 
-pub(crate) fn run(test: &Test, handler: impl Fn(&mut Node) + 'static) -> Judged {
+pub(crate) fn run(test: &Test, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
     play(test, &Plan::draw(test), handler)
 }
 
-pub(crate) fn play(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> Judged {
+pub(crate) fn play(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
     test.play(plan, Some(&starter(Rc::new(handler))), None, &|_| {}).unwrap()
 }
 
@@ -173,26 +173,26 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 
 /// Requires a valid run without a warning.
 #[track_caller]
-pub(crate) fn valid(judged: &Judged) {
+pub(crate) fn valid(judged: &CheckedRun) {
     let is_clean = judged.verdict == Verdict::Valid && judged.findings.doubts.is_empty();
     assert!(is_clean, "{:?} {:?}", judged.findings, judged.run.broken);
 }
 
 #[track_caller]
-pub(crate) fn invalid(judged: &Judged, kind: &str) {
+pub(crate) fn invalid(judged: &CheckedRun, kind: &str) {
     let is_found = judged.findings.violations.iter().any(|finding| finding.kind == kind);
     assert!(judged.verdict == Verdict::Invalid && is_found, "{:?}", judged.findings);
 }
 
 /// Requires a valid run with this warning.
 #[track_caller]
-pub(crate) fn doubted(judged: &Judged, kind: &str) {
+pub(crate) fn doubted(judged: &CheckedRun, kind: &str) {
     let is_found = judged.findings.doubts.iter().any(|finding| finding.kind == kind);
     assert!(judged.verdict == Verdict::Valid && is_found, "{:?}", judged.findings);
 }
 
 #[track_caller]
-pub(crate) fn unknown(judged: &Judged, words: &str) {
+pub(crate) fn unknown(judged: &CheckedRun, words: &str) {
     let is_found = judged.findings.unknown.iter().any(|reason| reason.contains(words));
     assert!(judged.verdict == Verdict::Unknown && is_found, "{:?}", judged.findings);
 }

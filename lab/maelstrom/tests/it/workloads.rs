@@ -377,7 +377,7 @@ fn a_database_that_stores_nothing_is_not_valid() {
 #[test]
 fn each_property_has_a_verdict_of_its_own() {
     let test = test(Name::Echo, 1);
-    let verdicts = |judged: synod_lab_maelstrom::Judged| {
+    let verdicts = |judged: synod_lab_maelstrom::CheckedRun| {
         let all = serde_json::to_value(judged.verdicts(&test)).expect("verdicts are JSON");
         let line = |it: &Value| format!("{} {}", it["property"], it["verdict"]).replace('"', "");
         all.as_array().into_iter().flatten().map(line).collect::<Vec<_>>().join(", ")

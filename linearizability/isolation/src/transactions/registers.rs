@@ -17,7 +17,7 @@ use reads::Registers;
 
 pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     let registers = Registers::of(history);
-    let mut judged = Judged { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
+    let mut judged = RegisterAnalysis { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
     let strict = search::in_real_time(history, registers.is_ambiguous, options);
     if strict == search::Found::Order && judged.anomalies.is_empty() {
         judged.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();
@@ -26,18 +26,18 @@ pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     } else {
         judged.by_order(&registers, options);
     }
-    let Judged { mut anomalies, verdicts } = judged;
+    let RegisterAnalysis { mut anomalies, verdicts } = judged;
     sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     anomalies.dedup_by_key(|anomaly| anomaly.kind);
     Report::of_registers(anomalies, registers.live().count(), verdicts)
 }
 
-struct Judged {
+struct RegisterAnalysis {
     anomalies: Vec<Anomaly>,
     verdicts: Vec<(Model, Verdict)>,
 }
 
-impl Judged {
+impl RegisterAnalysis {
     /// Returns the known evidence against a model: a violated weaker model, or an anomaly of a single read.
     fn against(&self, model: Model) -> Option<Verdict> {
         let kinds = self.anomalies.iter().map(|anomaly| anomaly.kind);

@@ -39,7 +39,7 @@ fn judge(calls: &[&ClientCall<MapReduceNode>]) -> Judged {
         let Some((_, Response::Finished(result))) = &call.returned else { continue };
         let expected = sequential(&call.request);
         if **result != expected {
-            let asked = in_words(&call.request);
+            let asked = describe(&call.request);
             return Judged::Broken(format!(
                 "{} asked to {asked}, and got {}, but a sequential run gives {}",
                 call.client,
@@ -58,7 +58,7 @@ fn line_of(call: &ClientCall<MapReduceNode>) -> Json {
 }
 
 /// Formats a job as `count words: 3 splits, 2 partitions`.
-pub(super) fn in_words(job: &TextJob) -> String {
+pub(super) fn describe(job: &TextJob) -> String {
     let does = match job.program {
         Program::WordCount => "count",
         Program::InvertedIndex => "find",

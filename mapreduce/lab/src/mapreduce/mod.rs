@@ -4,9 +4,9 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload and its checker |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | the tasks, as the timeline and the debugger show them |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | the tasks, as the timeline and the debugger show them |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec |
@@ -26,15 +26,15 @@ use crate::{
 };
 
 mod clients;
-mod situations;
-mod story;
-mod rows;
+mod coverage;
+mod summary;
+mod state_view;
 mod spans;
 mod scopes;
 mod conform;
 
 pub use spans::MapReduceNarrator;
-pub use story::MapReduceSummary;
+pub use summary::MapReduceSummary;
 
 /// MapReduce, for use in tests and in the algorithm registry.
 #[derive(Debug)]
@@ -71,13 +71,13 @@ impl Simulated for MapReduce {
         promise: clients::promise(),
         invariants: Watch::<TextJob>::default(),
         properties: synod_mapreduce::invariants::PROPERTIES,
-        sometimes: situations::MapReduceSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::MapReduceCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: MapReduceEvent::describe,
-        ask: clients::in_words,
+        ask: clients::describe,
         say: clients::said,
-        holds: rows::tasks,
+        holds: state_view::tasks,
         summary: MapReduceSummary::default(),
         narrator: MapReduceNarrator::default(),
     }

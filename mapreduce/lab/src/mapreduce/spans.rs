@@ -149,6 +149,6 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
     }
 
     fn request_title(&self, job: &TextJob) -> String {
-        clients::in_words(job)
+        clients::describe(job)
     }
 }

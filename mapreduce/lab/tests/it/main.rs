@@ -3,7 +3,7 @@ use synod_lab_checks as checks;
 use synod_mapreduce_lab::mapreduce::MapReduce;
 
 mod course;
-mod rows;
+mod state_view;
 mod under_load;
 
 #[test]

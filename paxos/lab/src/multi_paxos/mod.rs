@@ -4,9 +4,9 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload: commands of the store, and reconfigurations |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/MultiPaxos.tla` |
@@ -33,16 +33,16 @@ use crate::{
 };
 
 mod clients;
-mod situations;
-mod story;
-mod rows;
+mod coverage;
+mod summary;
+mod state_view;
 mod spans;
 mod scopes;
 mod conform;
 
 pub use clients::wish;
 pub use spans::MultiPaxosNarrator;
-pub use story::MultiPaxosSummary;
+pub use summary::MultiPaxosSummary;
 
 /// Multi-Paxos, for use in tests and in the algorithm registry.
 #[derive(Debug)]
@@ -93,13 +93,13 @@ impl Simulated for MultiPaxos {
         promise: clients::promise(),
         invariants: Watch::<Store>::default(),
         properties: multi::invariants::PROPERTIES,
-        sometimes: situations::MultiPaxosSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::MultiPaxosCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: MultiPaxosEvent::describe,
         ask: ToString::to_string,
         say: ToString::to_string,
-        holds: rows::log,
+        holds: state_view::log,
         summary: MultiPaxosSummary::default(),
         narrator: MultiPaxosNarrator::default(),
     }

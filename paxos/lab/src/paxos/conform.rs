@@ -13,7 +13,7 @@ use crate::conform::{
     audit::{call, differs},
     names,
 };
-use crate::paxos::{Paxos, PaxosNode, Proposal, story::proposed};
+use crate::paxos::{Paxos, PaxosNode, Proposal, summary::proposed};
 
 impl Conforms for Paxos {
     const SPEC: &'static str = "paxos/Paxos";

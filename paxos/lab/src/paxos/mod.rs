@@ -4,9 +4,9 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload and its checker |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/Paxos.tla` |
@@ -29,16 +29,16 @@ use crate::{
 };
 
 mod clients;
-mod situations;
-mod story;
-mod rows;
+mod coverage;
+mod summary;
+mod state_view;
 mod spans;
 mod scopes;
 pub(crate) mod conform;
 
 pub use clients::Proposal;
 pub use spans::PaxosNarrator;
-pub use story::PaxosSummary;
+pub use summary::PaxosSummary;
 
 /// Paxos, for use in tests and in the algorithm registry.
 #[derive(Debug)]
@@ -75,11 +75,11 @@ impl Simulated for Paxos {
         promise: clients::promise(),
         invariants: Watch::<Proposal>::default(),
         properties: single::invariants::PROPERTIES,
-        sometimes: situations::PaxosSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::PaxosCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: PaxosEvent::describe,
-        holds: rows::register,
+        holds: state_view::register,
         summary: PaxosSummary::default(),
         narrator: PaxosNarrator::default(),
     }

@@ -5,7 +5,7 @@ use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
 
 mod clients;
 mod quorums;
-mod rows;
+mod state_view;
 
 #[test]
 fn a_sweep_of_paxos_holds() {

@@ -4,9 +4,9 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload and its checker |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the names of spans |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Abd.tla` |
@@ -27,9 +27,9 @@ use crate::{
 };
 
 pub(crate) mod clients;
-mod situations;
-mod story;
-mod rows;
+mod coverage;
+mod summary;
+mod state_view;
 mod spans;
 mod scopes;
 pub(crate) mod conform;
@@ -67,13 +67,13 @@ impl Simulated for Abd {
         promise: clients::promise(),
         invariants: Watch,
         properties: Watch::PROPERTIES,
-        sometimes: situations::AbdSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::AbdCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: AbdEvent::describe,
         ask: clients::written,
-        holds: rows::copies,
-        summary: story::AbdSummary::default(),
+        holds: state_view::copies,
+        summary: summary::AbdSummary::default(),
         narrator: spans::AbdNarrator,
     }
 
@@ -105,7 +105,7 @@ impl Simulated for Abd {
 
     /// Faults prefer servers that are in the middle of a write.
     fn is_favourite(node: &AbdNode) -> bool {
-        situations::stores_a_write(node)
+        coverage::stores_a_write(node)
     }
 
     /// With an even number of servers, half are enough for one of the two quorums.
@@ -123,7 +123,7 @@ impl Simulated for Abd {
     fn captions() -> Option<Box<dyn Captions<AbdNode>>> {
         Some(Box::new(Described::<AbdNode> {
             request: |request| Some(Self::format_request(request)),
-            opens_lecture: story::finishes_a_write,
+            opens_lecture: summary::finishes_a_write,
             ..Described::by(Self::describe)
         }))
     }

@@ -4,9 +4,9 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the workload, which passes contexts back, and its checker |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Dynamo.tla` |
@@ -31,9 +31,9 @@ use crate::{
 };
 
 mod clients;
-mod situations;
-mod story;
-mod rows;
+mod coverage;
+mod summary;
+mod state_view;
 mod spans;
 mod scopes;
 mod conform;
@@ -76,13 +76,13 @@ impl Simulated for Dynamo {
         typed: clients::typed,
         promise: clients::promise(),
         invariants: Watch::default(),
-        sometimes: situations::DynamoSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::DynamoCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         ask: clients::written,
         say: clients::said,
-        holds: rows::versions,
-        summary: story::DynamoSummary::default(),
+        holds: state_view::versions,
+        summary: summary::DynamoSummary::default(),
         narrator: spans::DynamoNarrator::default(),
     }
 
@@ -164,7 +164,7 @@ impl Simulated for Dynamo {
         Some(Box::new(Described::<DynamoNode> {
             request: |request| Some(Self::format_request(request)),
             response: |response| Some(Self::format_response(response)),
-            opens_lecture: story::stands_in,
+            opens_lecture: summary::stands_in,
             ..Described::by(Self::describe)
         }))
     }

@@ -3,7 +3,7 @@ use synod_lab_checks as checks;
 use synod_quorum_lab::{abd::Abd, dynamo::Dynamo};
 
 mod large;
-mod rows;
+mod state_view;
 
 #[test]
 fn a_sweep_of_abd_holds() {

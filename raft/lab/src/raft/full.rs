@@ -9,7 +9,7 @@ use synod_protocol::{
 use synod_raft::{AsServer, Denial, RaftEvent, Request, Response, Settings, Watch};
 use synod_simulator::{Draws, Fault, Tolerance};
 
-use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, captions, clients, rows, situations};
+use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, captions, clients, coverage, state_view};
 use crate::{
     ConfirmedReads, Simulated,
     comparison::{Replicates, Victim},
@@ -55,8 +55,8 @@ impl Simulated for FullRaft {
         promise: clients::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_raft::invariants::PROPERTIES,
-        sometimes: situations::FullSometimes::default(),
-        predicates: situations::full_predicates(),
+        sometimes: coverage::FullCoverage::default(),
+        predicates: coverage::full_predicates(),
         label: ToString::to_string,
         describe: RaftEvent::describe,
         ask: ToString::to_string,
@@ -169,7 +169,7 @@ impl Simulated for FullRaft {
     }
 
     fn holds() -> Option<Box<dyn Holds<FullNode>>> {
-        Some(Box::new(|node: &FullNode| rows::log(node, short::written)))
+        Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
     }
 
     fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {

@@ -4,9 +4,9 @@
 //! |---|---|
 //! | `full.rs` | the settings and faults of [`FullRaft`]; those of [`Raft`] are in this file |
 //! | `clients.rs` | the workload: commands of the store, membership changes and leadership transfers |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
-//! | `rows.rs` | a server's state as rows, for the timeline and the debugger |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
+//! | `state_view.rs` | a server's state as rows, for the timeline and the debugger |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `memory.rs` | the invariants that it checks |
@@ -27,10 +27,12 @@ use crate::{
 
 mod full;
 mod clients;
-mod situations;
-mod story;
+mod coverage;
+mod summary;
 pub mod captions;
-pub mod rows;
+pub mod state_view;
+/// The released name of [`state_view`].
+pub use state_view as rows;
 mod spans;
 mod scopes;
 mod memory;
@@ -39,7 +41,7 @@ mod conform;
 pub use full::report;
 pub use memory::MemoryOf;
 pub use spans::NarratorOf;
-pub use story::SummaryOf;
+pub use summary::SummaryOf;
 
 /// Raft with snapshots, membership changes, leases and all other extensions. The command line calls it `raft`.
 #[derive(Debug)]
@@ -96,8 +98,8 @@ impl Simulated for Raft {
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_raft::invariants::PROPERTIES,
-        sometimes: situations::RaftSometimes::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::RaftCoverage::default(),
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: RaftEvent::describe,
         ask: ToString::to_string,
@@ -151,7 +153,7 @@ impl Simulated for Raft {
     }
 
     fn holds() -> Option<Box<dyn Holds<RaftNode>>> {
-        Some(Box::new(|node: &RaftNode| rows::log(node.server(), key_value::short::written)))
+        Some(Box::new(|node: &RaftNode| state_view::log(node.server(), key_value::short::written)))
     }
 
     const LECTURE: &'static str = crate::lecture::LEADER;

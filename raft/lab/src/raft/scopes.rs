@@ -11,7 +11,7 @@ use synod_raft::{Config, Timer};
 use super::{EitherNode, FullNode, FullRaft, Memory, MemoryOf, Raft, RaftNode};
 use crate::explore::Explored;
 
-mod beyond;
+mod extensions;
 
 impl Explored for FullRaft {
     type Memory = MemoryOf<FullNode>;
@@ -21,7 +21,7 @@ impl Explored for FullRaft {
         let mut scopes = of_figure_2();
         // The small scopes come before the larger ones.
         let small = scopes.iter().take_while(|scope| scope.name != "medium").count();
-        scopes.splice(small..small, beyond::scopes());
+        scopes.splice(small..small, extensions::scopes());
         scopes
     }
 }

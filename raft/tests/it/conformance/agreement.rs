@@ -2,14 +2,14 @@
 use synod_raft::Index;
 
 use super::world::{World, play};
-use crate::beyond::servers::{put_text, usual};
+use crate::extensions::servers::{defaults, put_text};
 
 /// The key of the puts that no majority gets.
 const DOOMED: u64 = 9;
 
 #[test]
 fn the_first_leader_stays() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let leader = world.leader();
         assert!(world.now < 1000);
         let term = world.servers.node(leader).current_term();
@@ -21,7 +21,7 @@ fn the_first_leader_stays() {
 
 #[test]
 fn there_is_a_leader_whenever_there_is_a_majority() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let first = world.leader();
         world.cut(&[first]);
         let second = world.leader();
@@ -39,7 +39,7 @@ fn there_is_a_leader_whenever_there_is_a_majority() {
 
 #[test]
 fn any_four_of_seven_have_one_leader() {
-    play(7, usual, &|world| {
+    play(7, defaults, &|world| {
         for _ in 0..10 {
             let servers = world.shuffled();
             world.cut(&servers[..3]);
@@ -52,7 +52,7 @@ fn any_four_of_seven_have_one_leader() {
 
 #[test]
 fn commands_take_the_indexes_after_the_leaders_first_entry() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.run(1000);
         world.check_nobody_holds(0);
         for index in 2..=4 {
@@ -64,7 +64,7 @@ fn commands_take_the_indexes_after_the_leaders_first_entry() {
 
 #[test]
 fn a_command_travels_to_each_follower_once() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.agree();
         world.traffic.bytes = Some(0);
         for key in 1..=10 {
@@ -90,17 +90,17 @@ fn lose_two_of_three(world: &mut World, place: usize) {
 
 #[test]
 fn three_servers_can_lose_one_follower_but_not_two() {
-    play(3, usual, &|world| lose_two_of_three(world, 1));
+    play(3, defaults, &|world| lose_two_of_three(world, 1));
 }
 
 #[test]
 fn three_servers_can_lose_one_leader_but_not_two() {
-    play(3, usual, &|world| lose_two_of_three(world, 0));
+    play(3, defaults, &|world| lose_two_of_three(world, 0));
 }
 
 #[test]
 fn a_follower_that_was_cut_off_catches_up() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let [leader, follower] = world.roles();
         world.cut(&[follower]);
         (0..4).for_each(|_| world.agree());
@@ -113,7 +113,7 @@ fn a_follower_that_was_cut_off_catches_up() {
 
 #[test]
 fn two_of_five_commit_nothing() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         world.agree();
         let [leader, _, others @ ..] = world.roles::<5>();
         world.cut(&others);
@@ -129,7 +129,7 @@ fn two_of_five_commit_nothing() {
 
 #[test]
 fn commands_that_come_at_once_all_commit() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let leader = world.leader();
         (1..=5).for_each(|key| world.propose(leader, key, 1));
         assert!(world.is_applied_within(100));
@@ -139,7 +139,7 @@ fn commands_that_come_at_once_all_commit() {
 
 #[test]
 fn the_entries_of_a_leader_that_was_cut_off_are_overwritten() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.agree();
         let first = world.leader();
         world.cut(&[first]);
@@ -157,7 +157,7 @@ fn the_entries_of_a_leader_that_was_cut_off_are_overwritten() {
 
 #[test]
 fn a_leader_backs_up_quickly_over_long_conflicts() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         world.agree();
         let [first, its_follower] = world.roles();
         world.move_to(1, &[first, its_follower]);
@@ -180,7 +180,7 @@ fn a_leader_backs_up_quickly_over_long_conflicts() {
 
 #[test]
 fn elections_entries_and_idle_seconds_take_few_requests() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let check = |world: &mut World, limit| {
             let requests = std::mem::take(&mut world.traffic.requests);
             assert!((1..=limit).contains(&requests), "{requests} requests, of at most {limit}");
@@ -198,7 +198,7 @@ fn elections_entries_and_idle_seconds_take_few_requests() {
 /// The courses have no such scenario.
 #[test]
 fn disks_as_slow_as_the_election_timeout_keep_one_leader() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.sync_ms = 150..300;
         world.agree();
         let elections = world.noted["became_candidate"];

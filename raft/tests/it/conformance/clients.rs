@@ -8,8 +8,8 @@ use synod_raft::Response;
 
 use super::world::{Due, Ticket, World};
 use crate::{
-    beyond::servers::{Told, put_text},
     cluster::{get, n},
+    extensions::servers::{ClientAnswer, put_text},
 };
 
 const RETRY_MS: u64 = 100;
@@ -176,7 +176,7 @@ impl World {
         }
     }
 
-    pub(super) fn on_answer(&mut self, caller: Caller, told: Told) {
+    pub(super) fn on_answer(&mut self, caller: Caller, told: ClientAnswer) {
         let id = caller.client.0 as usize;
         if !self.is_linked(caller) || self.clients[id].calls[caller.number as usize - 1].returned.is_some() {
             return;

@@ -6,8 +6,8 @@ use super::world::{
     World, play,
 };
 use crate::{
-    beyond::servers::usual,
     cluster::{get, holds, put},
+    extensions::servers::defaults,
 };
 
 /// The two ways in which a script takes servers away.
@@ -15,7 +15,7 @@ type Fault = fn(&mut World, &[u32]);
 
 #[test]
 fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.call(put(1, 7));
         world.restart(&[1, 2, 3]);
         world.agree();
@@ -35,7 +35,7 @@ fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
 
 #[test]
 fn one_restarted_server_carries_an_entry_to_the_next_majority() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         for round in 0..5 {
             world.agree();
             let [leader, a, b, carrier, other] = world.roles();
@@ -53,7 +53,7 @@ fn one_restarted_server_carries_an_entry_to_the_next_majority() {
 
 #[test]
 fn a_restarted_leader_and_a_follower_that_lags_lose_nothing() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let [leader, follower, lagging] = world.roles();
         world.cut(&[lagging]);
         world.call(put(1, 7));
@@ -85,7 +85,7 @@ fn hunt_leaders(world: &mut World, rounds: u32, chance: u64, fault: Fault) {
 
 #[test]
 fn leaders_that_crash_with_new_entries_leave_one_log() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         hunt_leaders(world, 1000, 100, World::crash);
         world.heal();
         world.agree();
@@ -95,7 +95,7 @@ fn leaders_that_crash_with_new_entries_leave_one_log() {
 
 #[test]
 fn leaders_that_are_cut_off_while_replies_are_late_leave_one_log() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         for (network, rounds) in [(Lossy, 200), (Reordering, 800)] {
             world.network = network;
             hunt_leaders(world, rounds, 50, World::cut);
@@ -108,7 +108,7 @@ fn leaders_that_are_cut_off_while_replies_are_late_leave_one_log() {
 
 #[test]
 fn concurrent_commands_commit_on_a_lossy_network() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         world.network = Lossy;
         for _ in 0..49 {
             world.add_appenders(4, 1);
@@ -122,7 +122,7 @@ fn concurrent_commands_commit_on_a_lossy_network() {
 #[ignore = "slow"]
 fn no_answered_command_is_lost_in_churn() {
     for network in [Reliable, Lossy] {
-        play(5, usual, &|world| {
+        play(5, defaults, &|world| {
             world.network = network;
             world.add_appenders(3, 1000);
             world.clients.iter_mut().for_each(|client| client.pause_ms = 20);

@@ -7,14 +7,14 @@ use super::{
     },
 };
 use crate::{
-    beyond::servers::{DONE, led, put_text, usual},
     cluster::{get, holds, put},
+    extensions::servers::{DONE, defaults, put_text, with_leader},
 };
 
 #[test]
 fn clients_that_take_turns_see_each_others_writes() {
     for network in [Reliable, VeryLossy] {
-        play(3, usual, &|world| {
+        play(3, defaults, &|world| {
             world.network = network;
             for number in 0..50 {
                 world.call(put(1, number));
@@ -26,7 +26,7 @@ fn clients_that_take_turns_see_each_others_writes() {
 
 #[test]
 fn a_server_that_changes_sides_brings_the_latest_write_along() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         world.move_to(1, &[4, 5]);
         world.call(put(1, 7));
         world.move_to(1, &[1, 2]);
@@ -39,7 +39,7 @@ fn a_server_that_changes_sides_brings_the_latest_write_along() {
 #[ignore = "slow"]
 fn clients_that_write_at_once_then_all_read_the_same() {
     for network in [Reliable, VeryLossy] {
-        play(3, usual, &|world| {
+        play(3, defaults, &|world| {
             world.network = network;
             for round in 0..20 {
                 for nth in 0..15 {
@@ -57,7 +57,7 @@ fn clients_that_write_at_once_then_all_read_the_same() {
 #[test]
 fn concurrent_appends_take_effect_once_each() {
     for network in [Reliable, VeryLossy] {
-        play(3, usual, &|world| {
+        play(3, defaults, &|world| {
             world.network = network;
             world.add_appenders(25, 5);
             world.check_appends(125);
@@ -67,7 +67,7 @@ fn concurrent_appends_take_effect_once_each() {
 
 #[test]
 fn an_agreement_takes_few_messages() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         world.add_appenders(1, 500);
         world.check_appends(500);
         assert!(world.traffic.messages <= 500 * 10, "{}", world.traffic.messages);
@@ -78,7 +78,7 @@ fn an_agreement_takes_few_messages() {
 #[ignore = "slow"]
 fn large_values_are_dropped_even_while_a_server_is_cut_off() {
     const MB: usize = 1_000_000;
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.agree();
         world.cut(&[3]);
         for _ in 0..20 {
@@ -101,7 +101,7 @@ fn check_no_call_took(world: &World, ms: u64) {
 
 #[test]
 fn one_partition_delays_no_call_for_long() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         world.add_busy_clients(5, 5, 10);
         world.run(1000);
         let minority = world.roles::<2>();
@@ -132,7 +132,7 @@ fn repartition(world: &mut World, network: Network, pause_ms: u64, seconds: u64)
 #[ignore = "slow"]
 fn constant_repartitioning_delays_no_call_for_long() {
     for network in [Reliable, VeryLossy] {
-        play(5, usual, &|world| {
+        play(5, defaults, &|world| {
             repartition(world, network, 10, 30);
             check_no_call_took(world, 2000);
         });
@@ -142,7 +142,7 @@ fn constant_repartitioning_delays_no_call_for_long() {
 #[test]
 #[ignore = "slow"]
 fn clients_without_a_pause_leave_no_deadlock() {
-    play(5, usual, &|world| {
+    play(5, defaults, &|world| {
         repartition(world, VeryLossy, 0, 50);
         world.agree();
     });
@@ -151,7 +151,7 @@ fn clients_without_a_pause_leave_no_deadlock() {
 /// One step takes the call, and one learns of the sync.
 #[test]
 fn a_single_server_answers_three_calls_in_six_steps() {
-    let mut cluster = led(1, |it| it.spares.clear());
+    let mut cluster = with_leader(1, |it| it.spares.clear());
     cluster.told.clear();
     (0..3).for_each(|number| cluster.check(1, append(1, 1, number), DONE));
     assert_eq!(cluster.told.len(), 6);

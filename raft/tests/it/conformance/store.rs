@@ -10,8 +10,8 @@ use super::{
     },
 };
 use crate::{
-    beyond::servers::{put_text, usual},
     cluster::{get, holds, put},
+    extensions::servers::{defaults, put_text},
 };
 
 fn snapshots(settings: &mut Settings) {
@@ -20,7 +20,7 @@ fn snapshots(settings: &mut Settings) {
 
 #[test]
 fn every_server_applies_each_call() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         for calls in 1..=10 {
             world.call(Command::Append { key: 1, text: "x".into() });
             world.run(100);
@@ -35,7 +35,7 @@ fn every_server_applies_each_call() {
 
 #[test]
 fn fifty_calls_at_once_take_effect_once_each() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.add_appenders(50, 1);
         world.check_appends(50);
     });
@@ -43,7 +43,7 @@ fn fifty_calls_at_once_take_effect_once_each() {
 
 #[test]
 fn calls_go_on_when_the_leader_is_lost() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         let leader = world.leader();
         world.add_appenders(3, 20);
         world.run(40);
@@ -57,7 +57,7 @@ fn calls_go_on_when_the_leader_is_lost() {
 #[test]
 fn calls_to_a_minority_wait_until_the_partition_heals() {
     for (servers, minority) in [(3, 1), (5, 2)] {
-        play(servers, usual, &|world| {
+        play(servers, defaults, &|world| {
             world.call(put(2, 1));
             let roles = world.roles::<2>();
             world.move_to(1, &roles[..minority]);
@@ -79,7 +79,7 @@ fn calls_to_a_minority_wait_until_the_partition_heals() {
 
 #[test]
 fn answered_and_open_calls_survive_a_restart_of_all() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.add_appenders(1, 100);
         world.finish(5000);
         world.restart(&[1, 2, 3]);
@@ -94,7 +94,7 @@ fn answered_and_open_calls_survive_a_restart_of_all() {
 #[test]
 #[ignore = "slow"]
 fn a_call_does_not_wait_for_a_heartbeat() {
-    for settings in [usual, snapshots] {
+    for settings in [defaults, snapshots] {
         play(3, settings, &|world| {
             world.leader();
             world.add_client(None, (0..1000).map(|number| put(1, number)).collect());
@@ -105,7 +105,7 @@ fn a_call_does_not_wait_for_a_heartbeat() {
 
 #[test]
 fn appends_to_one_key_keep_their_order_on_a_lossy_network() {
-    play(3, usual, &|world| {
+    play(3, defaults, &|world| {
         world.network = Lossy;
         world.add_appenders(5, 10);
         world.check_appends(50);
@@ -151,7 +151,7 @@ use With::{Loss, Partitions, Restarts, Snapshots};
 /// Clients work for three rounds of three seconds. Sides are drawn again each second, and all servers restart after each round.
 fn check_under_load(servers: u32, clients: usize, with: &[With]) {
     println!("{servers} servers, {clients} clients, {with:?}");
-    play(servers, if with.contains(&Snapshots) { snapshots } else { usual }, &|world| {
+    play(servers, if with.contains(&Snapshots) { snapshots } else { defaults }, &|world| {
         world.network = if with.contains(&Loss) { Lossy } else { Reliable };
         world.add_busy_clients(clients, clients as u64, 5 * clients as u64);
         for _ in 0..3 {
@@ -229,7 +229,7 @@ fn the_store_is_linearizable_with_snapshots_and_all_faults() {
 fn exactly_one_client_gets_a_lock_and_knows_it() {
     let cas = |from, to| Command::Cas { key: 1, from: Value::Number(from), to: Value::Number(to) };
     for (network, clients) in [(Reliable, 1), (Reliable, 10), (Lossy, 1), (Lossy, 10)] {
-        play(3, usual, &|world| {
+        play(3, defaults, &|world| {
             world.network = network;
             assert_eq!(world.call(cas(0, 1)), Output::Set(false));
             world.call(put(1, 0));

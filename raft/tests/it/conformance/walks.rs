@@ -8,14 +8,14 @@ use super::{
     world::Dice,
 };
 use crate::{
-    beyond::servers::{TIMERS, led, small_snapshots},
     cluster::get,
+    extensions::servers::{TIMERS, small_snapshots, with_leader},
 };
 
 /// Two clients append and read in turn for 1,000 steps, at the first `reachable` servers. Returns how many calls were answered.
 fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     println!("seed {seed}");
-    let (mut cluster, mut dice) = (led(servers, small_snapshots), Dice::new(seed));
+    let (mut cluster, mut dice) = (with_leader(servers, small_snapshots), Dice::new(seed));
     (reachable + 1..=servers).for_each(|id| cluster.isolate(id));
     let command = |client: usize, number: u64| {
         if number % 2 == client as u64 { get(1) } else { append(1, client, number as usize) }

@@ -8,8 +8,8 @@ use synod_raft::{Settings, Timer};
 
 use super::clients::Client;
 use crate::{
-    beyond::servers::{Servers, Told},
     cluster::{Cluster, Envelope, n},
+    extensions::servers::{ClientAnswer, Servers},
 };
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -29,7 +29,7 @@ pub(super) enum Due {
     Timer(u32, Timer),
     Sync(u32),
     Request(Caller, Command),
-    Answer(Caller, Told),
+    Answer(Caller, ClientAnswer),
     Client(usize),
 }
 
@@ -130,7 +130,7 @@ impl World {
             };
             let ((now, _), due) = next.remove_entry();
             (self.now, self.servers.now) = (now, Time(now * 1_000_000));
-            self.carry_out(due);
+            self.execute_effects(due);
             self.take_effects();
         }
         true
@@ -177,7 +177,7 @@ impl World {
         }
     }
 
-    fn carry_out(&mut self, due: Due) {
+    fn execute_effects(&mut self, due: Due) {
         match due {
             Due::Message(Envelope { from, to, message }) => {
                 if self.servers.is_up(to.0) && self.sides[&from.0] == self.sides[&to.0] {

@@ -3,7 +3,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the guarantee to clients |
-//! | `situations.rs` | the settings that a sweep draws, and the coverage goals that it should reach |
+//! | `coverage.rs` | the settings that a sweep draws, and the coverage goals that it should reach |
 //! | `meter.rs` | the columns of `synod measure` |
 //! | `spans.rs` | a span for each attempt |
 //! | `scopes.rs` | the model checker's scopes |
@@ -27,7 +27,7 @@ use crate::{
 };
 
 mod clients;
-mod situations;
+mod coverage;
 mod meter;
 mod spans;
 mod scopes;
@@ -66,7 +66,7 @@ impl Simulated for RemoteCalls {
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::default(),
-        sometimes: situations::Situations::default(),
+        sometimes: coverage::CoverageGoals::default(),
         label: ToString::to_string,
         describe: RpcEvent::describe,
         narrator: spans::Attempts::default(),
@@ -101,7 +101,7 @@ impl Simulated for RemoteCalls {
     }
 
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        situations::drawn_config(nodes, draws)
+        coverage::drawn_config(nodes, draws)
     }
 
     /// The default settings are designed to collapse, so real nodes get the remedies.

@@ -8,16 +8,16 @@ use serde::de::{
 };
 
 use super::{
-    BYTES, END, FALSE, FLOAT, LIST, MAP, NEGATIVE, NONE, NUMBER, OPEN_LIST, OPEN_MAP, RECORD, SMALL, SOME,
-    TEXT, TRUE, UNIT, Unfit, VARIANT,
+    BYTES, CodecError, END, FALSE, FLOAT, LIST, MAP, NEGATIVE, NONE, NUMBER, OPEN_LIST, OPEN_MAP, RECORD,
+    SMALL, SOME, TEXT, TRUE, UNIT, VARIANT,
 };
 
 /// # Errors
 /// The bytes are not such a record, or have trailing data.
-pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<R, Unfit> {
+pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<R, CodecError> {
     let mut reader = Reader { bytes, depth: 0, is_json: false, is_key: false };
     if reader.byte()? != RECORD {
-        return Err(Unfit::new("no record begins so"));
+        return Err(CodecError::new("no record begins so"));
     }
     reader.whole()
 }
@@ -26,7 +26,7 @@ pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<R, Unfit> {
 ///
 /// # Errors
 /// It is not such a value.
-pub(super) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Unfit> {
+pub(super) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     Reader { bytes, depth: 0, is_json: true, is_key: false }.whole()
 }
 
@@ -42,11 +42,11 @@ struct Reader<'de> {
     is_key: bool,
 }
 
-fn cut_short<T>() -> Result<T, Unfit> {
-    Err(Unfit::new("it is cut short"))
+fn cut_short<T>() -> Result<T, CodecError> {
+    Err(CodecError::new("it is cut short"))
 }
 
-fn unexpected<T>(tag: u8) -> Result<T, Unfit> {
+fn unexpected<T>(tag: u8) -> Result<T, CodecError> {
     let what = match tag {
         UNIT | NONE => "nothing",
         FALSE | TRUE => "a truth value",
@@ -55,9 +55,9 @@ fn unexpected<T>(tag: u8) -> Result<T, Unfit> {
         TEXT => "a text",
         LIST | OPEN_LIST => "a list",
         MAP | OPEN_MAP => "a map",
-        _ => return Err(Unfit::new(format!("the tag {tag:02x} is not expected here"))),
+        _ => return Err(CodecError::new(format!("the tag {tag:02x} is not expected here"))),
     };
-    Err(Unfit::new(format!("{what} is not expected here")))
+    Err(CodecError::new(format!("{what} is not expected here")))
 }
 
 enum Number {
@@ -77,23 +77,23 @@ enum Name<'de> {
 
 impl<'de> Reader<'de> {
     /// Reads a value, and rejects trailing data.
-    fn whole<T: Deserialize<'de>>(mut self) -> Result<T, Unfit> {
+    fn whole<T: Deserialize<'de>>(mut self) -> Result<T, CodecError> {
         let value = T::deserialize(&mut self)?;
-        if self.bytes.is_empty() { Ok(value) } else { Err(Unfit::new("something follows it")) }
+        if self.bytes.is_empty() { Ok(value) } else { Err(CodecError::new("something follows it")) }
     }
 
-    fn byte(&mut self) -> Result<u8, Unfit> {
+    fn byte(&mut self) -> Result<u8, CodecError> {
         let Some((&byte, rest)) = self.bytes.split_first() else { return cut_short() };
         self.bytes = rest;
         Ok(byte)
     }
 
-    fn leb(&mut self) -> Result<u128, Unfit> {
+    fn leb(&mut self) -> Result<u128, CodecError> {
         let (mut number, mut shift) = (0, 0);
         loop {
             let byte = self.byte()?;
             if shift > 126 || (shift == 126 && byte > 0x03) {
-                return Err(Unfit::new("a number has more than 128 bits"));
+                return Err(CodecError::new("a number has more than 128 bits"));
             }
             number |= u128::from(byte & 0x7f) << shift;
             if byte < 0x80 {
@@ -103,22 +103,22 @@ impl<'de> Reader<'de> {
         }
     }
 
-    fn length(&mut self) -> Result<usize, Unfit> {
+    fn length(&mut self) -> Result<usize, CodecError> {
         usize::try_from(self.leb()?).or_else(|_| cut_short())
     }
 
-    fn take(&mut self) -> Result<&'de [u8], Unfit> {
+    fn take(&mut self) -> Result<&'de [u8], CodecError> {
         let length = self.length()?;
         let Some((taken, rest)) = self.bytes.split_at_checked(length) else { return cut_short() };
         self.bytes = rest;
         Ok(taken)
     }
 
-    fn text(&mut self) -> Result<&'de str, Unfit> {
-        std::str::from_utf8(self.take()?).map_err(Unfit::custom)
+    fn text(&mut self) -> Result<&'de str, CodecError> {
+        std::str::from_utf8(self.take()?).map_err(CodecError::custom)
     }
 
-    fn number(&mut self, tag: u8) -> Result<Number, Unfit> {
+    fn number(&mut self, tag: u8) -> Result<Number, CodecError> {
         Ok(match tag {
             SMALL.. => Number::Positive((tag - SMALL).into()),
             NUMBER => {
@@ -139,14 +139,14 @@ impl<'de> Reader<'de> {
                 match (text.parse(), text.parse()) {
                     (Ok(number), _) => Number::Positive(number),
                     (_, Ok(number)) => Number::Negative(number),
-                    _ => return Err(Unfit::new(format!("{text:?} is no number"))),
+                    _ => return Err(CodecError::new(format!("{text:?} is no number"))),
                 }
             }
             _ => return unexpected(tag),
         })
     }
 
-    fn name(&mut self) -> Result<Name<'de>, Unfit> {
+    fn name(&mut self) -> Result<Name<'de>, CodecError> {
         match self.byte()? {
             TEXT => self.text().map(Name::Text),
             BYTES => self.take().map(Name::Bytes),
@@ -157,16 +157,16 @@ impl<'de> Reader<'de> {
         }
     }
 
-    fn deeper(&mut self) -> Result<(), Unfit> {
+    fn deeper(&mut self) -> Result<(), CodecError> {
         if self.depth == MAX_DEPTH {
-            return Err(Unfit::new("values are nested too deep"));
+            return Err(CodecError::new("values are nested too deep"));
         }
         self.depth += 1;
         Ok(())
     }
 
     /// Returns the elements of a list or map whose tag was just read.
-    fn elements(&mut self, tag: u8) -> Result<Elements<'_, 'de>, Unfit> {
+    fn elements(&mut self, tag: u8) -> Result<Elements<'_, 'de>, CodecError> {
         let left = match tag {
             OPEN_LIST | OPEN_MAP => None,
             _ => {
@@ -184,7 +184,7 @@ impl<'de> Reader<'de> {
 
     /// Returns a struct's fields, which are encoded as a list or a map. The visitor always sees a map, because reading each struct both
     /// ways would make up a fifth of the compiled decoding code.
-    fn fields(&mut self, count: usize) -> Result<Elements<'_, 'de>, Unfit> {
+    fn fields(&mut self, count: usize) -> Result<Elements<'_, 'de>, CodecError> {
         let tag = self.byte()?;
         let fields = match tag {
             LIST | OPEN_LIST => Some(0..count as u64),
@@ -194,14 +194,14 @@ impl<'de> Reader<'de> {
         Ok(Elements { fields, ..self.elements(tag)? })
     }
 
-    fn visit_list<V: Visitor<'de>>(&mut self, tag: u8, visitor: V) -> Result<V::Value, Unfit> {
+    fn visit_list<V: Visitor<'de>>(&mut self, tag: u8, visitor: V) -> Result<V::Value, CodecError> {
         let mut elements = self.elements(tag)?;
         let value = visitor.visit_seq(&mut elements)?;
         elements.finish()?;
         Ok(value)
     }
 
-    fn visit_map<V: Visitor<'de>>(&mut self, tag: u8, visitor: V) -> Result<V::Value, Unfit> {
+    fn visit_map<V: Visitor<'de>>(&mut self, tag: u8, visitor: V) -> Result<V::Value, CodecError> {
         let mut elements = self.elements(tag)?;
         let value = visitor.visit_map(&mut elements)?;
         elements.finish()?;
@@ -219,7 +219,7 @@ struct Elements<'a, 'de> {
 }
 
 impl Elements<'_, '_> {
-    fn is_over(&mut self) -> Result<bool, Unfit> {
+    fn is_over(&mut self) -> Result<bool, CodecError> {
         match &mut self.left {
             Some(0) => return Ok(true),
             Some(left) => *left -= 1,
@@ -234,16 +234,16 @@ impl Elements<'_, '_> {
     }
 
     /// All elements must have been read.
-    fn finish(mut self) -> Result<(), Unfit> {
+    fn finish(mut self) -> Result<(), CodecError> {
         self.reader.depth -= 1;
-        if self.is_over()? { Ok(()) } else { Err(Unfit::new("a list is longer than expected")) }
+        if self.is_over()? { Ok(()) } else { Err(CodecError::new("a list is longer than expected")) }
     }
 }
 
 /// Deserializes numbers. Each type accepts those that fit into it.
 macro_rules! numbers {
     ($($method:ident)*) => {$(
-        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
             let tag = self.byte()?;
             match self.number(tag)? {
                 Number::Positive(number) => visitor.visit_u64(number),
@@ -257,7 +257,7 @@ macro_rules! numbers {
 /// Deserializes numbers of any size, including floats.
 macro_rules! any_numbers {
     ($($method:ident)*) => {$(
-        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
             let tag = self.byte()?;
             self.visit_number(tag, visitor)
         }
@@ -265,7 +265,7 @@ macro_rules! any_numbers {
 }
 
 impl<'de> Reader<'de> {
-    fn visit_number<V: Visitor<'de>>(&mut self, tag: u8, visitor: V) -> Result<V::Value, Unfit> {
+    fn visit_number<V: Visitor<'de>>(&mut self, tag: u8, visitor: V) -> Result<V::Value, CodecError> {
         match self.number(tag)? {
             Number::Positive(number) => visitor.visit_u64(number),
             Number::Negative(number) => visitor.visit_i64(number),
@@ -277,10 +277,10 @@ impl<'de> Reader<'de> {
 }
 
 impl<'de> Deserializer<'de> for &mut Reader<'de> {
-    type Error = Unfit;
+    type Error = CodecError;
 
     /// Serves types that inspect a value before they know its type, such as untagged enums.
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             UNIT => visitor.visit_unit(),
             NONE => visitor.visit_none(),
@@ -313,7 +313,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
     }
     any_numbers! { deserialize_i128 deserialize_u128 deserialize_f32 deserialize_f64 }
 
-    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             FALSE => visitor.visit_bool(false),
             TRUE => visitor.visit_bool(true),
@@ -321,21 +321,21 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         }
     }
 
-    fn deserialize_char<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_char<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         self.deserialize_str(visitor)
     }
-    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             TEXT => visitor.visit_borrowed_str(self.text()?),
             BYTES => visitor.visit_borrowed_bytes(self.take()?),
             tag => unexpected(tag),
         }
     }
-    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         self.deserialize_str(visitor)
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         let before = self.bytes;
         match self.byte()? {
             NONE => visitor.visit_none(),
@@ -354,7 +354,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         }
     }
 
-    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             UNIT => visitor.visit_unit(),
             tag => unexpected(tag),
@@ -364,7 +364,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         self,
         _: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Unfit> {
+    ) -> Result<V::Value, CodecError> {
         self.deserialize_unit(visitor)
     }
 
@@ -372,20 +372,20 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         self,
         _: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Unfit> {
+    ) -> Result<V::Value, CodecError> {
         self.deeper()?;
         let value = visitor.visit_newtype_struct(&mut *self)?;
         self.depth -= 1;
         Ok(value)
     }
 
-    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             tag @ (LIST | OPEN_LIST) => self.visit_list(tag, visitor),
             tag => unexpected(tag),
         }
     }
-    fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, CodecError> {
         self.deserialize_seq(visitor)
     }
     fn deserialize_tuple_struct<V: Visitor<'de>>(
@@ -393,11 +393,11 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         _: &'static str,
         _: usize,
         visitor: V,
-    ) -> Result<V::Value, Unfit> {
+    ) -> Result<V::Value, CodecError> {
         self.deserialize_seq(visitor)
     }
 
-    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self.byte()? {
             tag @ (MAP | OPEN_MAP) => self.visit_map(tag, visitor),
             tag => unexpected(tag),
@@ -408,14 +408,14 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         _: &'static str,
         names: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unfit> {
+    ) -> Result<V::Value, CodecError> {
         let mut elements = self.fields(names.len())?;
         let value = visitor.visit_map(&mut elements)?;
         elements.finish()?;
         Ok(value)
     }
 
-    fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         self.name()?.deserialize_any(visitor)
     }
 
@@ -424,14 +424,14 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         _: &'static str,
         _: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unfit> {
+    ) -> Result<V::Value, CodecError> {
         let (name, content) = match self.byte()? {
             VARIANT => (Name::Place(self.length()? as u64), true),
             // A type that writes its variants as texts.
             TEXT => (Name::Text(self.text()?), false),
             MAP if self.is_json => match self.length()? {
                 1 => (self.name()?, true),
-                _ => return Err(Unfit::new("a variant is one name, and what it holds")),
+                _ => return Err(CodecError::new("a variant is one name, and what it holds")),
             },
             tag => return unexpected(tag),
         };
@@ -445,8 +445,11 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
 }
 
 impl<'de> SeqAccess<'de> for &mut Elements<'_, 'de> {
-    type Error = Unfit;
-    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Unfit> {
+    type Error = CodecError;
+    fn next_element_seed<T: DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> Result<Option<T::Value>, CodecError> {
         if self.is_over()? { Ok(None) } else { seed.deserialize(&mut *self.reader).map(Some) }
     }
     fn size_hint(&self) -> Option<usize> {
@@ -455,8 +458,8 @@ impl<'de> SeqAccess<'de> for &mut Elements<'_, 'de> {
 }
 
 impl<'de> MapAccess<'de> for &mut Elements<'_, 'de> {
-    type Error = Unfit;
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Unfit> {
+    type Error = CodecError;
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, CodecError> {
         if let Some(fields) = &mut self.fields {
             return match fields.next() {
                 Some(place) if !self.is_over()? => seed.deserialize(Name::Place(place)).map(Some),
@@ -468,7 +471,7 @@ impl<'de> MapAccess<'de> for &mut Elements<'_, 'de> {
         self.reader.is_key = false;
         key
     }
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Unfit> {
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, CodecError> {
         seed.deserialize(&mut *self.reader)
     }
     fn size_hint(&self) -> Option<usize> {
@@ -477,8 +480,8 @@ impl<'de> MapAccess<'de> for &mut Elements<'_, 'de> {
 }
 
 impl<'de> Deserializer<'de> for Name<'de> {
-    type Error = Unfit;
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unfit> {
+    type Error = CodecError;
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self {
             Name::Place(place) => visitor.visit_u64(place),
             Name::Text(text) => visitor.visit_borrowed_str(text),
@@ -500,35 +503,35 @@ struct Choice<'a, 'de> {
 struct Content<'a, 'de>(Option<&'a mut Reader<'de>>);
 
 impl<'a, 'de> EnumAccess<'de> for Choice<'a, 'de> {
-    type Error = Unfit;
+    type Error = CodecError;
     type Variant = Content<'a, 'de>;
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self::Variant), Unfit> {
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self::Variant), CodecError> {
         Ok((seed.deserialize(self.name)?, Content(self.content)))
     }
 }
 
 impl<'a, 'de> Content<'a, 'de> {
-    fn reader(self) -> Result<&'a mut Reader<'de>, Unfit> {
-        self.0.ok_or_else(|| Unfit::new("a variant holds nothing"))
+    fn reader(self) -> Result<&'a mut Reader<'de>, CodecError> {
+        self.0.ok_or_else(|| CodecError::new("a variant holds nothing"))
     }
 }
 
 impl<'de> VariantAccess<'de> for Content<'_, 'de> {
-    type Error = Unfit;
-    fn unit_variant(self) -> Result<(), Unfit> {
+    type Error = CodecError;
+    fn unit_variant(self) -> Result<(), CodecError> {
         self.0.map_or(Ok(()), <()>::deserialize)
     }
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Unfit> {
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, CodecError> {
         seed.deserialize(self.reader()?)
     }
-    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Unfit> {
+    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, CodecError> {
         self.reader()?.deserialize_seq(visitor)
     }
     fn struct_variant<V: Visitor<'de>>(
         self,
         name: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unfit> {
+    ) -> Result<V::Value, CodecError> {
         self.reader()?.deserialize_struct("", name, visitor)
     }
 }
@@ -540,15 +543,15 @@ struct Variant<'a, 'de> {
 }
 
 impl<'de> MapAccess<'de> for Variant<'_, 'de> {
-    type Error = Unfit;
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Unfit> {
+    type Error = CodecError;
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, CodecError> {
         if !std::mem::take(&mut self.is_left) {
             return Ok(None);
         }
         let place = Name::Place(self.reader.length()? as u64);
         seed.deserialize(place).map(Some)
     }
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Unfit> {
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, CodecError> {
         seed.deserialize(&mut *self.reader)
     }
 }

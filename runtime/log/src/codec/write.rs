@@ -2,8 +2,8 @@
 use serde::ser::{self, Serialize};
 
 use super::{
-    BYTES, END, FALSE, FLOAT, LIST, MAP, NEGATIVE, NONE, NUMBER, OPEN_LIST, OPEN_MAP, SMALL, SOME, TEXT,
-    TRUE, UNIT, Unfit, VARIANT,
+    BYTES, CodecError, END, FALSE, FLOAT, LIST, MAP, NEGATIVE, NONE, NUMBER, OPEN_LIST, OPEN_MAP, SMALL,
+    SOME, TEXT, TRUE, UNIT, VARIANT,
 };
 
 /// The output mode of a [`Writer`].
@@ -30,7 +30,7 @@ pub(super) struct Writer<'a> {
     pub(super) enough: usize,
 }
 
-type Written = Result<(), Unfit>;
+type Written = Result<(), CodecError>;
 
 impl<'a> Writer<'a> {
     pub(super) fn new(bytes: &'a mut Vec<u8>, form: Form) -> Self {
@@ -193,10 +193,10 @@ impl<'w, 'a> Elements<'w, 'a> {
         writer: &'w mut Writer<'a>,
         length: Option<usize>,
         [tag, open_tag]: [u8; 2],
-    ) -> Result<Self, Unfit> {
+    ) -> Result<Self, CodecError> {
         match (writer.form, length) {
             (Form::Compact, Some(length)) => writer.tagged(tag, length as u64),
-            (Form::Compact, None) => return Err(Unfit::new("its length is not known beforehand")),
+            (Form::Compact, None) => return Err(CodecError::new("its length is not known beforehand")),
             (Form::Named, _) => writer.bytes.push(open_tag),
             (Form::JsonLength, _) => {}
         }
@@ -212,7 +212,7 @@ impl<'w, 'a> Elements<'w, 'a> {
 
 impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
     type Ok = ();
-    type Error = Unfit;
+    type Error = CodecError;
     type SerializeSeq = Elements<'w, 'a>;
     type SerializeTuple = Self;
     type SerializeTupleStruct = Self;
@@ -345,16 +345,16 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         self.variant(index, name);
         value.serialize(self)
     }
-    fn serialize_seq(self, length: Option<usize>) -> Result<Elements<'w, 'a>, Unfit> {
+    fn serialize_seq(self, length: Option<usize>) -> Result<Elements<'w, 'a>, CodecError> {
         Elements::begin(self, length, [LIST, OPEN_LIST])
     }
     #[inline]
-    fn serialize_tuple(self, length: usize) -> Result<Self, Unfit> {
+    fn serialize_tuple(self, length: usize) -> Result<Self, CodecError> {
         self.open(length, OPEN_LIST);
         Ok(self)
     }
     #[inline]
-    fn serialize_tuple_struct(self, _: &'static str, length: usize) -> Result<Self, Unfit> {
+    fn serialize_tuple_struct(self, _: &'static str, length: usize) -> Result<Self, CodecError> {
         self.open(length, OPEN_LIST);
         Ok(self)
     }
@@ -365,15 +365,15 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         index: u32,
         name: &'static str,
         length: usize,
-    ) -> Result<Self, Unfit> {
+    ) -> Result<Self, CodecError> {
         self.open_variant(index, name, length, OPEN_LIST);
         Ok(self)
     }
-    fn serialize_map(self, length: Option<usize>) -> Result<Elements<'w, 'a>, Unfit> {
+    fn serialize_map(self, length: Option<usize>) -> Result<Elements<'w, 'a>, CodecError> {
         Elements::begin(self, length, [MAP, OPEN_MAP])
     }
     #[inline]
-    fn serialize_struct(self, _: &'static str, length: usize) -> Result<Self, Unfit> {
+    fn serialize_struct(self, _: &'static str, length: usize) -> Result<Self, CodecError> {
         self.open(length, OPEN_MAP);
         Ok(self)
     }
@@ -384,7 +384,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         index: u32,
         name: &'static str,
         length: usize,
-    ) -> Result<Self, Unfit> {
+    ) -> Result<Self, CodecError> {
         self.open_variant(index, name, length, OPEN_MAP);
         Ok(self)
     }
@@ -394,7 +394,7 @@ macro_rules! tuples {
     ($($of:ident: $add:ident;)*) => {$(
         impl ser::$of for &mut Writer<'_> {
             type Ok = ();
-            type Error = Unfit;
+            type Error = CodecError;
             #[inline]
             fn $add<T: Serialize + ?Sized>(&mut self, value: &T) -> Written {
                 value.serialize(&mut **self)
@@ -418,7 +418,7 @@ macro_rules! structs {
     ($($of:ident)*) => {$(
         impl ser::$of for &mut Writer<'_> {
             type Ok = ();
-            type Error = Unfit;
+            type Error = CodecError;
             #[inline]
             fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Written {
                 self.json_length += name.len() + "\"\":".len();
@@ -429,7 +429,7 @@ macro_rules! structs {
             }
             fn skip_field(&mut self, name: &'static str) -> Written {
                 match self.form {
-                    Form::Compact => Err(Unfit::new(format!("the field {name} is left out"))),
+                    Form::Compact => Err(CodecError::new(format!("the field {name} is left out"))),
                     Form::Named | Form::JsonLength => Ok(()),
                 }
             }
@@ -446,10 +446,10 @@ structs! { SerializeStruct SerializeStructVariant }
 
 impl ser::SerializeSeq for Elements<'_, '_> {
     type Ok = ();
-    type Error = Unfit;
+    type Error = CodecError;
     fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Written {
         if self.writer.json_length > self.writer.enough {
-            return Err(Unfit::new("it is long enough"));
+            return Err(CodecError::new("it is long enough"));
         }
         self.count += 1;
         value.serialize(&mut *self.writer)
@@ -461,7 +461,7 @@ impl ser::SerializeSeq for Elements<'_, '_> {
 
 impl ser::SerializeMap for Elements<'_, '_> {
     type Ok = ();
-    type Error = Unfit;
+    type Error = CodecError;
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Written {
         self.count += 1;
         self.writer.is_text = false;

@@ -5,7 +5,7 @@ use synod_protocol::{
     Answer, Caller, ClientCall, ClientId, Input, Node, NodeId, Observer, PacketId, Place, StepKind,
 };
 
-use super::{Client, World, place};
+use super::{Client, World, node_index};
 use crate::untimed::Address;
 use crate::untimed::flights::{Content, digest};
 
@@ -78,7 +78,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let what = StepKind::Called { packet, caller, request: Cow::Borrowed(&request) };
         self.emit(Place::Client(caller.client), what);
         let input = Input::Request(caller, request);
-        let is_up = self.nodes[place(via)].is_some();
+        let is_up = self.nodes[node_index(via)].is_some();
         if arrives && is_up {
             self.reached(&input);
             self.handle(via, Some(packet), &input);

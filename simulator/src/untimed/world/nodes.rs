@@ -5,7 +5,7 @@ use synod_protocol::{
     Answer, Durable, Effect, Effects, Input, Loss, Message, Node, NodeId, Observer, PacketId, Place, StepKind,
 };
 
-use super::{Armed, Station, Waiting, World, place};
+use super::{Armed, NodeHost, Waiting, World, node_index};
 use crate::assertion::{describe_input, inside_node, violation};
 use crate::untimed::Address;
 use crate::untimed::flights::{Content, Flight, digest};
@@ -55,8 +55,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     pub(super) fn handle(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
         self.prepare_choices(id);
-        let Some(node) = &mut self.nodes[place(id)] else { return };
-        let clock = self.stations[place(id)].clock(id, self.now, N::clock_bound(&self.config));
+        let Some(node) = &mut self.nodes[node_index(id)] else { return };
+        let clock = self.hosts[node_index(id)].clock(id, self.now, N::clock_bound(&self.config));
         let effects = &mut self.effects;
         effects.set_place(id);
         let view = inside_node(|| {
@@ -74,7 +74,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let list = effects.as_slice().into();
         let what = StepKind::Handled { clock, packet, input: Cow::Borrowed(input), effects: list, view };
         let cause = self.emit(Place::Node(id), what);
-        self.carry_out(id, cause, &mut effects);
+        self.execute_effects(id, cause, &mut effects);
         self.effects = effects;
     }
 
@@ -83,14 +83,14 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         // A clock that is behind must not stand at zero while time passes.
         let bound = N::clock_bound(&self.config);
         self.now = self.now.max(synod_protocol::Time::ZERO.after(bound.unwrap_or_default()));
-        let station = &mut self.stations[place(id)];
+        let host = &mut self.hosts[node_index(id)];
         // The clock of a real node begins at zero, so a reading cannot tell a new disk from the lost one.
-        if station.wipes > 0 {
-            station.clock_began = self.now;
+        if host.wipes > 0 {
+            host.clock_began = self.now;
         }
-        let (records, durable) = (station.synced, station.durable.clone());
-        let (effects, config, clock) = (&mut self.effects, &self.config, station.clock(id, self.now, bound));
-        effects.set_disk(station.wipes);
+        let (records, durable) = (host.synced, host.durable.clone());
+        let (effects, config, clock) = (&mut self.effects, &self.config, host.clock(id, self.now, bound));
+        effects.set_disk(host.wipes);
         let booted = inside_node(|| {
             let node = effects.boot(clock, id, config, durable.clone());
             let view = node.view();
@@ -101,12 +101,12 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             Ok(booted) => booted,
             Err(assertion) => return self.assertion_failed(id, None, &assertion),
         };
-        self.nodes[place(id)] = Some(node);
+        self.nodes[node_index(id)] = Some(node);
         let mut effects = std::mem::take(&mut self.effects);
         let list = effects.as_slice().into();
         let what = StepKind::Booted { clock, records, effects: list, view, durable: Some(&durable) };
         let cause = self.emit(Place::Node(id), what);
-        self.carry_out(id, cause, &mut effects);
+        self.execute_effects(id, cause, &mut effects);
         self.effects = effects;
     }
 
@@ -128,10 +128,10 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         self.violation.get_or_insert(violation(id, self.now, input, assertion));
     }
 
-    fn carry_out(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {
+    fn execute_effects(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {
         let (effects, is_early) = effects.drain_with_early();
         for (effect, number) in effects.zip(0..) {
-            let station = &mut self.stations[place(id)];
+            let host = &mut self.hosts[node_index(id)];
             match effect {
                 Effect::Send(to, message) => {
                     let kind = message.kind();
@@ -150,14 +150,14 @@ impl<N: Node, O: Observer<N>> World<N, O> {
                     let content = Content::Answer(caller, answer);
                     self.output(id, cause, number, Place::Client(name), Address::ANSWER, content);
                 }
-                Effect::Persist(record) => station.unsynced.push_back(record),
+                Effect::Persist(record) => host.unsynced.push_back(record),
                 Effect::SetTimer(timer, after) => {
                     let drawn = Draws::new(0, Site::Timer, cause, number.into()).within(&after);
                     let armed = Armed { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
-                    station.timers.insert(timer, armed);
+                    host.timers.insert(timer, armed);
                 }
                 Effect::CancelTimer(timer) => {
-                    station.timers.remove(&timer);
+                    host.timers.remove(&timer);
                 }
                 Effect::Event(_) => {}
             }
@@ -166,7 +166,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             self.lose_unsendable(id, false);
         }
         // Outputs that wait for no record leave now.
-        let synced = self.stations[place(id)].synced;
+        let synced = self.hosts[node_index(id)].synced;
         self.let_out(id, &|waiting| waiting.after_records <= synced);
     }
 
@@ -181,15 +181,15 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     ) {
         let link = (Place::Node(id), to);
         let ticket = self.flights.add(link, kind, digest(&content), None, content);
-        let station = &mut self.stations[place(id)];
-        let after_records = station.written();
-        station.waiting.push_back(Waiting { link, ticket, after_records, cause, effect });
+        let host = &mut self.hosts[node_index(id)];
+        let after_records = host.written();
+        host.waiting.push_back(Waiting { link, ticket, after_records, cause, effect });
     }
 
     /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
     /// keep their order, so that one can only leave after those before it.
     fn let_out(&mut self, id: NodeId, leaves: &dyn Fn(&Waiting) -> bool) {
-        while let Some(output) = self.stations[place(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
+        while let Some(output) = self.hosts[node_index(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
             let Waiting { link, ticket, cause, effect, .. } = output;
@@ -212,35 +212,35 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     /// Makes the first `records` records durable.
     fn sync(&mut self, id: NodeId, records: u64) {
-        let station = &mut self.stations[place(id)];
-        if records <= station.synced {
+        let host = &mut self.hosts[node_index(id)];
+        if records <= host.synced {
             return;
         }
-        let count = (records - station.synced) as usize;
-        for record in station.unsynced.drain(..count) {
-            station.durable.apply(&record);
+        let count = (records - host.synced) as usize;
+        for record in host.unsynced.drain(..count) {
+            host.durable.apply(&record);
         }
-        station.synced = records;
+        host.synced = records;
         self.emit(Place::Node(id), StepKind::Synced { records });
     }
 
     /// Crashes a node. Every output that waits for no lost record is sent, because an undelivered output is equivalent to an unsent one. So
     /// the number of lost records fully describes the crash (rule 2).
     pub(super) fn crash(&mut self, id: NodeId, lose: u64) {
-        let station = &self.stations[place(id)];
-        let records = station.written() - lose.min(station.unsynced.len() as u64);
+        let host = &self.hosts[node_index(id)];
+        let records = host.written() - lose.min(host.unsynced.len() as u64);
         self.let_out(id, &|waiting| waiting.after_records <= records);
         self.sync(id, records);
         if self.notice.is_some() {
             self.lose_unsendable(id, true);
         }
-        let station = &mut self.stations[place(id)];
-        station.unsynced.clear();
-        station.timers.clear();
-        for Waiting { link, ticket, .. } in std::mem::take(&mut station.waiting) {
+        let host = &mut self.hosts[node_index(id)];
+        host.unsynced.clear();
+        host.timers.clear();
+        for Waiting { link, ticket, .. } in std::mem::take(&mut host.waiting) {
             self.flights.take(link, ticket);
         }
-        self.nodes[place(id)] = None;
+        self.nodes[node_index(id)] = None;
         self.emit(Place::Node(id), StepKind::Crashed { records });
     }
 
@@ -248,14 +248,14 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     /// joined durably, and a later crash must not take that back.
     pub(super) fn wipe(&mut self, id: NodeId) {
         for other in self.ids() {
-            let station = &self.stations[place(other)];
-            if station.wipes > 0 {
-                self.sync(other, station.written());
+            let host = &self.hosts[node_index(other)];
+            if host.wipes > 0 {
+                self.sync(other, host.written());
                 self.let_out(other, &|_| true);
             }
         }
-        let station = &mut self.stations[place(id)];
-        *station = Station::empty(station.wipes + 1);
+        let host = &mut self.hosts[node_index(id)];
+        *host = NodeHost::empty(host.wipes + 1);
         self.emit(Place::Node(id), StepKind::Wiped);
     }
 }

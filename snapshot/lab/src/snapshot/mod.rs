@@ -4,10 +4,10 @@
 //! | file | contents |
 //! |---|---|
 //! | `example.rs` | the two applications as one type, so that each harness is compiled once |
-//! | `words.rs` | messages, events and requests as text, and the line of each cut in the timeline |
-//! | `rows.rs` | a process's state as rows, and its band in the timeline |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary |
+//! | `display.rs` | messages, events and requests as text, and the line of each cut in the timeline |
+//! | `state_view.rs` | a process's state as rows, and its band in the timeline |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/ChandyLamport.tla` |
@@ -27,10 +27,10 @@ use crate::{
 };
 
 mod example;
-mod words;
-mod rows;
-mod situations;
-mod story;
+mod display;
+mod state_view;
+mod coverage;
+mod summary;
 mod spans;
 mod scopes;
 mod conform;
@@ -69,15 +69,15 @@ impl Algorithm for Snapshot {
 impl Simulated for Snapshot {
     crate::forward! {
         properties: Watch::<Example>::PROPERTIES,
-        sometimes: situations::SnapshotSometimes::default(),
-        predicates: situations::predicates(),
-        label: words::label,
-        describe: words::describe,
-        ask: words::ask,
-        say: words::say,
-        roles: rows::role,
-        holds: rows::rows,
-        summary: story::SnapshotSummary::default(),
+        sometimes: coverage::SnapshotCoverage::default(),
+        predicates: coverage::predicates(),
+        label: display::label,
+        describe: display::describe,
+        ask: display::ask,
+        say: display::say,
+        roles: state_view::role,
+        holds: state_view::rows,
+        summary: summary::SnapshotSummary::default(),
         narrator: spans::SnapshotNarrator,
     }
 
@@ -150,16 +150,16 @@ impl Simulated for Snapshot {
 
     fn captions() -> Option<Box<dyn Captions<SnapshotNode>>> {
         Some(Box::new(Described::<SnapshotNode> {
-            request: |request| Some(words::ask(request)),
-            response: |response| Some(words::say(response)),
-            message: words::arrow,
-            snapshots: words::snapshots,
+            request: |request| Some(display::ask(request)),
+            response: |response| Some(display::say(response)),
+            message: display::arrow,
+            snapshots: display::snapshots,
             ..Described::by(Self::describe)
         }))
     }
 
     fn typed(_: ClientId, text: &str) -> Result<Request<Pay>, String> {
-        words::typed(text).ok_or_else(|| "send 10, send 5 to neighbour 2, snapshot, last".to_owned())
+        display::typed(text).ok_or_else(|| "send 10, send 5 to neighbour 2, snapshot, last".to_owned())
     }
 
     const LECTURE: &'static str = include_str!("lecture.toml");

@@ -4,7 +4,7 @@ use synod_protocol::NodeId;
 use synod_snapshot::{Body, Pay, Request, Response};
 use synod_telemetry::{Milestone, Narrator, Story};
 
-use super::{Event, Example, Packet, SnapshotNode, words};
+use super::{Event, Example, Packet, SnapshotNode, display};
 
 #[derive(Debug)]
 pub(super) struct SnapshotNarrator;
@@ -55,6 +55,6 @@ impl Narrator<SnapshotNode> for SnapshotNarrator {
     }
 
     fn request_title(&self, request: &Request<Pay>) -> String {
-        words::ask(request)
+        display::ask(request)
     }
 }

@@ -3,10 +3,10 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `words.rs` | messages, events and requests as text, and the line of each checkpoint in the timeline |
-//! | `rows.rs` | a node's state as rows, and its band in the timeline |
-//! | `situations.rs` | coverage goals, and predicates for scenarios |
-//! | `story.rs` | the run summary, and what its checkpoints cost |
+//! | `display.rs` | messages, events and requests as text, and the line of each checkpoint in the timeline |
+//! | `state_view.rs` | a node's state as rows, and its band in the timeline |
+//! | `coverage.rs` | coverage goals, and predicates for scenarios |
+//! | `summary.rs` | the run summary, and what its checkpoints cost |
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/Stream.tla` |
@@ -25,10 +25,10 @@ use crate::{
     film::{Captions, Described},
 };
 
-mod words;
-mod rows;
-mod situations;
-mod story;
+mod display;
+mod state_view;
+mod coverage;
+mod summary;
 mod spans;
 mod scopes;
 mod conform;
@@ -64,15 +64,15 @@ impl Algorithm for Stream {
 impl Simulated for Stream {
     crate::forward! {
         properties: Watch::PROPERTIES,
-        sometimes: situations::StreamSometimes,
-        predicates: situations::predicates(),
-        label: words::label,
-        describe: words::describe,
-        ask: words::ask,
-        say: words::say,
-        roles: rows::role,
-        holds: rows::rows,
-        summary: story::StreamSummary::default(),
+        sometimes: coverage::StreamCoverage,
+        predicates: coverage::predicates(),
+        label: display::label,
+        describe: display::describe,
+        ask: display::ask,
+        say: display::say,
+        roles: state_view::role,
+        holds: state_view::rows,
+        summary: summary::StreamSummary::default(),
         narrator: spans::StreamNarrator::default(),
     }
 
@@ -133,10 +133,10 @@ impl Simulated for Stream {
 
     fn captions() -> Option<Box<dyn Captions<StreamNode>>> {
         Some(Box::new(Described::<StreamNode> {
-            request: |request| Some(words::ask(request)),
-            response: |response| Some(words::say(response)),
-            message: words::arrow,
-            snapshots: words::snapshots,
+            request: |request| Some(display::ask(request)),
+            response: |response| Some(display::say(response)),
+            message: display::arrow,
+            snapshots: display::snapshots,
             opens_lecture: |step| {
                 step.what
                     .effects()
@@ -148,7 +148,7 @@ impl Simulated for Stream {
     }
 
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
-        words::typed(text).ok_or_else(|| "left 4, right 7, read".to_owned())
+        display::typed(text).ok_or_else(|| "left 4, right 7, read".to_owned())
     }
 
     const LECTURE: &'static str = include_str!("lecture.toml");

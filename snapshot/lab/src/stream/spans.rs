@@ -4,7 +4,7 @@ use synod_protocol::{Effect, NodeId, link::Packet};
 use synod_snapshot::stream::{Body, Request, StreamEvent, StreamMessage, Timer, View};
 use synod_telemetry::{Milestone, Narrator, Story};
 
-use super::{StreamNode, words};
+use super::{StreamNode, display};
 
 /// Remembers the attempt in which the source runs, because events name only their epochs.
 #[derive(Debug, Default)]
@@ -87,6 +87,6 @@ impl Narrator<StreamNode> for StreamNarrator {
     }
 
     fn request_title(&self, request: &Request) -> String {
-        words::ask(request)
+        display::ask(request)
     }
 }

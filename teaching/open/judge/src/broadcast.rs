@@ -3,7 +3,7 @@ use std::{ops::Range, time::Duration};
 
 use serde_json::json;
 use synod_lab_maelstrom::{
-    Action, Call, Fault, Judged, Nemesis, Outcome, Plan, Planned, Test,
+    Action, Call, CheckedRun, Fault, Nemesis, Outcome, Plan, Planned, Test,
     workloads::{Name, Options},
 };
 
@@ -33,7 +33,7 @@ fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
 }
 
 /// Fails unless each chosen call succeeds within 100 ms. A node that held its replies back could hide how slowly values spread.
-fn answers(judged: &Judged, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
+fn answers(judged: &CheckedRun, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
     let is_prompt =
         |call: &Call| call.outcome == Outcome::Ok && call.ended - call.began <= Duration::from_millis(100);
     match judged.run.calls.iter().find(|call| is_chosen(call) && !is_prompt(call)) {
@@ -105,7 +105,7 @@ fn no_node_is_needed(trial: &Trial) -> Result {
     })
 }
 
-fn spreads_without(judged: &Judged, down: usize) -> Result {
+fn spreads_without(judged: &CheckedRun, down: usize) -> Result {
     let calls = || judged.run.calls.iter().filter(|call| call.node != down && !call.is_final);
     answers(judged, &|call| call.node != down && !call.is_final)
         .map_err(|why| format!("while n{down} is down, {why}"))?;

@@ -4,7 +4,7 @@
 //! asked for all keys.
 use std::path::Path;
 
-use synod_lab_maelstrom::{Judged, Scripted, Verdict};
+use synod_lab_maelstrom::{CheckedRun, Scripted, Verdict};
 
 use crate::{
     cluster::{Cluster, Habits, RECOVERY_SECONDS, TIMEOUT},
@@ -134,7 +134,7 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
 }
 
 /// Lists the moves up to the last call that shows the violation.
-fn story(judged: &Judged) -> String {
+fn story(judged: &CheckedRun) -> String {
     let calls = judged.findings.violations.iter().flat_map(|finding| &finding.calls);
     let end = calls.map(|call| judged.run.calls[*call].ended).max().unwrap_or(judged.run.length);
     let moves = judged.run.faults.iter().filter(|(at, _)| *at <= end);

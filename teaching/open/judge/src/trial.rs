@@ -8,7 +8,7 @@ use std::{
 };
 
 use synod_lab_maelstrom::{
-    Action, Call, Fault, Judged, Mode, Nemesis, Plan, Planned, Test, Verdict, Workload,
+    Action, Call, CheckedRun, Fault, Mode, Nemesis, Plan, Planned, Test, Verdict, Workload,
 };
 
 /// The error is the feedback.
@@ -45,7 +45,7 @@ impl Trial {
     }
 
     /// Plays the plan, and fails unless the run is valid and `more` has no objection either.
-    pub(crate) fn play(&self, test: &Test, plan: &Plan, more: &dyn Fn(&Judged) -> Result) -> Result {
+    pub(crate) fn play(&self, test: &Test, plan: &Plan, more: &dyn Fn(&CheckedRun) -> Result) -> Result {
         let (judged, shrunk) = match &self.folder {
             Some(folder) => test.investigate(plan, Some(folder), &|_| {}).map(|it| (it.first, it.shrunk)),
             None => test.play(plan, Mode::Stepped.driver(), None, &|_| {}).map(|it| (it, None)),
@@ -75,7 +75,7 @@ pub(crate) fn files_in(folder: &Path) -> String {
 }
 
 /// Lists a shrunk run, unless it is too long to read.
-fn short_story(shrunk: &Judged) -> String {
+fn short_story(shrunk: &CheckedRun) -> String {
     let story = shrunk.story();
     if story.lines().count() > 25 {
         String::new()
@@ -114,7 +114,7 @@ pub(crate) fn kill(nodes: Vec<usize>, seconds: Range<u64>) -> Planned {
 
 /// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes them.
 pub(crate) fn served(
-    judged: &Judged,
+    judged: &CheckedRun,
     seconds: Range<u64>,
     which: &str,
     is_chosen: &dyn Fn(&Call) -> bool,
@@ -145,7 +145,7 @@ pub(crate) fn at_most(what: &str, figure: Option<f64>, limit: f64) -> Result {
 }
 
 /// Limits the messages between nodes, and the bytes of their bodies, for each request of a client.
-pub(crate) fn traffic(judged: &Judged, messages: f64, bytes: f64) -> Result {
+pub(crate) fn traffic(judged: &CheckedRun, messages: f64, bytes: f64) -> Result {
     at_most("messages per operation", Some(judged.messages_per_operation()), messages)?;
     at_most(
         "bytes per operation",

@@ -3,7 +3,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `clients.rs` | the sagas that clients ask for, and the anomalies that they must expect |
-//! | `situations.rs` | coverage goals, and conditions for scenarios |
+//! | `coverage.rs` | coverage goals, and conditions for scenarios |
 //! | `pictures.rs` | rows for timelines, and traces for Jaeger |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of `tla/saga/Saga.tla` |
@@ -22,7 +22,7 @@ use crate::{
 };
 
 mod clients;
-mod situations;
+mod coverage;
 mod pictures;
 mod scopes;
 mod conform;
@@ -61,8 +61,8 @@ impl Simulated for Saga {
         promise: clients::promise(),
         invariants: invariants::Watch,
         properties: invariants::PROPERTIES,
-        sometimes: situations::Situations,
-        predicates: situations::predicates(),
+        sometimes: coverage::CoverageGoals,
+        predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: SagaEvent::describe,
         ask: ToString::to_string,

@@ -30,7 +30,7 @@ impl ShardedNode {
             out.cancel_timer(Timer::Retry);
             self.announce_soon(out);
         }
-        self.carry_out(orders, out);
+        self.execute(orders, out);
     }
 
     pub(super) fn on_report(&mut self, from: GroupId, report: &Stamped<Report<Data>>, out: &mut Out) {
@@ -39,7 +39,7 @@ impl ShardedNode {
         control.controller.on_report(from, report, &mut orders);
         if !orders.to_groups.is_empty() || control.controller.is_done() {
             control.backoffs = 0;
-            self.carry_out(orders, out);
+            self.execute(orders, out);
         }
     }
 
@@ -48,11 +48,11 @@ impl ShardedNode {
         control.backoffs = (control.backoffs + 1).min(MAX_BACKOFFS);
         let mut orders = Orders::default();
         control.controller.repeat(&mut orders);
-        self.carry_out(orders, out);
+        self.execute(orders, out);
     }
 
     /// Sends each order to all servers of its group, of which the leader acts. When no move is left, it finishes the change.
-    fn carry_out(&mut self, orders: Orders<Data>, out: &mut Out) {
+    fn execute(&mut self, orders: Orders<Data>, out: &mut Out) {
         let Some(Control { controller, backoffs }) = &self.control else { return };
         orders.events.into_iter().for_each(|event| out.note(Event::Controller(event)));
         for (group, order) in orders.to_groups {

@@ -7,7 +7,7 @@
 //! | `config.rs`, `message.rs`, `data.rs` | the settings, the messages and events, and the data of a shard |
 //! | `clients.rs` | the workload, and the guarantee to clients |
 //! | `watch.rs`, `scopes.rs`, `conform.rs` | the invariants, the model checker's scopes, and the mapping to the spec |
-//! | `situations.rs`, `pictures.rs` | coverage goals and measurements; rows of timelines, and spans |
+//! | `coverage.rs`, `pictures.rs` | coverage goals and measurements; rows of timelines, and spans |
 use std::time::Duration;
 
 use synod_kv::Output;
@@ -30,7 +30,7 @@ mod clients;
 mod watch;
 mod scopes;
 mod conform;
-mod situations;
+mod coverage;
 mod pictures;
 
 pub use config::Config;
@@ -74,8 +74,8 @@ impl Simulated for Sharded {
         promise: clients::promise(),
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
-        sometimes: situations::Situations::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::CoverageGoals::default(),
+        predicates: coverage::predicates(),
         describe: Event::describe,
         ask: clients::written,
         holds: pictures::rows,
@@ -124,7 +124,7 @@ impl Simulated for Sharded {
     }
 
     fn meter(_: &Config) -> Option<Box<dyn Meter<ShardedNode>>> {
-        Some(Box::new(situations::Pauses::default()))
+        Some(Box::new(coverage::Pauses::default()))
     }
 
     const KINDS: &'static [&'static str] = &[

@@ -20,8 +20,8 @@ mod log;
 mod clients;
 mod abandoned;
 use abandoned::{ABANDONED_CALLS_END, Abandoned};
-mod situations;
-mod rows;
+mod coverage;
+mod state_view;
 mod spans;
 mod meter;
 mod scopes;
@@ -73,11 +73,11 @@ impl Simulated for Spanner {
         drawn_load: clients::drawn,
         promise: clients::promise(),
         invariants: (Watch::default(), Abandoned::default()),
-        sometimes: situations::Situations::default(),
-        predicates: situations::predicates(),
+        sometimes: coverage::CoverageGoals::default(),
+        predicates: coverage::predicates(),
         ask: ToString::to_string,
         say: ToString::to_string,
-        holds: rows::rows,
+        holds: state_view::rows,
         narrator: spans::Transactions,
     }
 
@@ -188,7 +188,7 @@ impl Simulated for Spanner {
         Some(Box::new(Described::<SpannerNode> {
             request: |request| Some(request.to_string()),
             response: |response| Some(response.to_string()),
-            opens_lecture: situations::shows_the_wait,
+            opens_lecture: coverage::shows_the_wait,
             ..Described::by(Self::describe)
         }))
     }

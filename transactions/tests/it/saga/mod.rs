@@ -4,7 +4,7 @@ use synod_transactions::saga::{
     Config, Marks, Plan, Response, SagaEvent, Server, Step, Style, Timer, invariants::Watch,
 };
 
-mod nonsense;
+mod bad_input;
 
 type Cluster = by_hand::Cluster<Server, Watch>;
 

@@ -79,7 +79,7 @@ impl Groups {
         }
     }
 
-    fn carry_out(&mut self, number: u64, change: Change) -> Vec<(GroupId, Stamped<Order<Store>>)> {
+    fn execute(&mut self, number: u64, change: Change) -> Vec<(GroupId, Stamped<Order<Store>>)> {
         assert!(matches!(self.change(number, change), Some(Response::Accepted { .. })), "{change}");
         self.control(usize::MAX)
     }
@@ -91,8 +91,8 @@ fn caller(number: u64) -> Caller {
 
 /// This change moves shard 0, and leaves shard 1 where it is.
 fn to_g2(groups: &mut Groups) {
-    groups.carry_out(1, Change::Join(G2));
-    groups.carry_out(2, Change::Move { shard: 1, to: G1 });
+    groups.execute(1, Change::Join(G2));
+    groups.execute(2, Change::Move { shard: 1, to: G1 });
     assert_eq!(groups.change(3, Change::Move { shard: 0, to: G2 }), Some(Response::Accepted { number: 3 }));
 }
 
@@ -129,7 +129,7 @@ fn an_old_order_changes_nothing_even_when_the_shard_has_come_back() {
     to_g2(&mut groups);
     let mut old = groups.control(usize::MAX);
     groups.append(G2, 1, "a");
-    old.extend(groups.carry_out(4, Change::Move { shard: 0, to: G1 }));
+    old.extend(groups.execute(4, Change::Move { shard: 0, to: G1 }));
     groups.append(G1, 2, "b");
     let before = groups.0.clone();
     for (group, order) in &old {

@@ -4,7 +4,7 @@ use std::time::Duration;
 use synod_protocol::{Answer, Caller, Time, by_hand};
 use synod_transactions::spanner::{Config, Key, Request, Response, Spanner, Timer, Timestamp, TxnId, Value};
 
-mod nonsense;
+mod bad_input;
 mod paper;
 mod watch;
 

@@ -1,0 +1,163 @@
+//! The subcommands. Results go to stdout, and progress and warnings to stderr.
+use std::{
+    fs::{self, File},
+    io::{self, BufRead, BufReader, IsTerminal, stderr},
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+use anstream::eprintln;
+use indicatif::{ProgressBar, ProgressStyle};
+use synod_lab_core::{Entry, counterexample::file::algorithm_of};
+use synod_simulator::Scenario;
+
+use crate::{algorithms, failure::Failure, files, signals};
+
+mod fault_model;
+pub(crate) mod check;
+pub(crate) mod doctor;
+#[cfg(feature = "formal")]
+pub(crate) mod formal;
+#[cfg(feature = "algorithms")]
+pub(crate) mod lab;
+pub(crate) mod man;
+#[cfg(feature = "algorithms")]
+pub(crate) mod mapreduce;
+pub(crate) mod measure;
+pub(crate) mod new;
+mod origin;
+pub(crate) mod play;
+pub(crate) mod replay;
+pub(crate) mod run;
+pub(crate) mod shrink;
+pub(crate) mod sweep;
+pub(crate) mod trace;
+
+/// Returns whether progress can be shown on a terminal.
+fn is_terminal() -> bool {
+    stderr().is_terminal()
+}
+
+/// Returns a progress bar, which is shown only on a terminal. Without a length, it is a spinner.
+pub(crate) fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
+    if !is_terminal() {
+        return ProgressBar::hidden();
+    }
+    let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
+    length.map_or_else(ProgressBar::new_spinner, ProgressBar::new).with_style(style)
+}
+
+/// Redraws a bar even while the work reports nothing.
+pub(crate) fn ticking(bar: ProgressBar) -> ProgressBar {
+    if is_terminal() {
+        bar.enable_steady_tick(Duration::from_millis(200));
+    }
+    bar
+}
+
+/// Formats a number with thousands separators: 12,345.
+pub(crate) fn grouped(number: u64) -> String {
+    let digits = number.to_string();
+    let mut text = String::new();
+    for (position, digit) in digits.chars().enumerate() {
+        if position > 0 && (digits.len() - position).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// Reads a scenario with the predicates and messages of this algorithm.
+fn read_scenario(entry: &Entry, file: &Path) -> Result<Scenario, Failure> {
+    let text = fs::read(file).map(decoded).map_err(|error| {
+        Failure::usage(anyhow::anyhow!("--scenario {}: {}", file.display(), unreadable(&error)))
+    })?;
+    (entry.scenario)(&text)
+        .map_err(|error| Failure::usage(anyhow::anyhow!("--scenario {}, {error}", file.display())))
+}
+
+/// Decodes a text file in UTF-8, in UTF-16 with a byte order mark, or else in Latin-1.
+fn decoded(bytes: Vec<u8>) -> String {
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        String::from_utf16_lossy(&bytes[2..].as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
+    };
+    match bytes[..] {
+        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
+        _ => String::from_utf8(bytes)
+            .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect()),
+    }
+}
+
+/// Returns why a file cannot be read.
+fn unreadable(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::IsADirectory => "it is a folder; name a file in it".to_owned(),
+        io::ErrorKind::NotFound => "there is no such file".to_owned(),
+        _ => error.to_string(),
+    }
+}
+
+/// Opens a file to be read as a whole, after its byte order mark if it has one.
+fn open(path: &Path) -> Result<BufReader<File>, Failure> {
+    let open = || {
+        let mut file = BufReader::new(File::open(path)?);
+        // A folder can be opened, so only reading from it shows that it is not a file.
+        if file.fill_buf()?.starts_with("\u{feff}".as_bytes()) {
+            file.consume(3);
+        }
+        Ok(file)
+    };
+    open().map_err(|error: io::Error| {
+        Failure::environment(anyhow::anyhow!("{} cannot be read: {}", path.display(), unreadable(&error)))
+    })
+}
+
+/// Returns the algorithm that a counterexample or trace names.
+pub(crate) fn algorithm_in(path: &Path) -> Result<&'static Entry, Failure> {
+    let mut first = String::new();
+    let usage = |why: String| Failure::usage(anyhow::anyhow!("{}: {why}", path.display()));
+    open(path)?.read_line(&mut first).map_err(|error| usage(error.to_string()))?;
+    let name = algorithm_of(&first).map_err(|error| usage(error.to_string()))?;
+    algorithms::find(&name)
+        .ok_or_else(|| usage(format!("it is a run of {name}, which this program does not know")))
+}
+
+/// Signals within this time count as one: `timeout` signals its child, and then the group that the child is in.
+const ONE_SIGNAL: Duration = Duration::from_secs(1);
+
+/// Makes Ctrl-C remove unfinished files and exit.
+fn ends_without_a_trace(verb: &str) {
+    let handler = || {
+        if is_terminal() {
+            // The newline ends the progress line.
+            eprintln!("\ninterrupted; no files were written");
+        }
+        files::abandon()
+    };
+    if let Err(error) = signals::on_each(handler) {
+        eprintln!("warning: Ctrl-C will end the {verb} and may leave an unfinished folder: {error}");
+    }
+}
+
+/// Returns a flag that Ctrl-C sets. A second Ctrl-C ends the process at once.
+pub(crate) fn interruptible(verb: &str) -> Arc<AtomicBool> {
+    let interrupted = Arc::new(AtomicBool::new(false));
+    let flag = interrupted.clone();
+    let mut first = None;
+    let handler = move || {
+        flag.store(true, Ordering::Relaxed);
+        if first.get_or_insert_with(Instant::now).elapsed() > ONE_SIGNAL {
+            files::abandon();
+        }
+    };
+    if let Err(error) = signals::on_each(handler) {
+        eprintln!("warning: Ctrl-C will end the {verb} without a report: {error}");
+    }
+    interrupted
+}

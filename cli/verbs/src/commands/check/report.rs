@@ -1,0 +1,228 @@
+//! Reports a check, as text for people and as JSON for programs.
+use std::{path::PathBuf, time::Duration};
+
+use serde_json::{Value, json};
+use synod_lab_core::{
+    Subject,
+    again::{program, word},
+    counterexample::MOST_ROWS,
+    explore::{CheckReport, Found, Listed},
+    protocol::verdicts::{Verdict, Verdicts},
+    styles::{BAD, GOOD, UNSURE, count},
+    verdict::LIVENESS,
+};
+use synod_model_check::{ASSERTION, Counts, Engine};
+use synod_simulator::Config;
+
+use crate::{commands::grouped, exit::Exit};
+
+/// The result of a check, with its files and its speed.
+pub(super) struct Report {
+    pub(super) algorithm: &'static str,
+    /// The scope to explore after this one.
+    pub(super) next: Option<Listed>,
+    pub(super) exploration: CheckReport,
+    pub(super) engine: Engine,
+    /// The event that `--show` names.
+    pub(super) show: Option<String>,
+    pub(super) files: Vec<PathBuf>,
+    pub(super) elapsed: Duration,
+    pub(super) was_interrupted: bool,
+}
+
+impl Report {
+    fn engine(&self) -> &'static str {
+        match self.engine {
+            Engine::Bfs => "bfs",
+            Engine::Dfs { symmetry: false } => "dfs",
+            Engine::Dfs { symmetry: true } => "dfs with symmetry",
+            Engine::Simulation { .. } => "simulation",
+        }
+    }
+
+    /// Returns the bounds, followed by the properties that could not be checked.
+    fn bounds(&self) -> String {
+        synod_protocol::compat::bounds_text(&self.exploration.bounds, &self.exploration.unchecked)
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.exploration.is_exhausted && !self.was_interrupted
+    }
+
+    pub(super) fn exit(&self) -> Exit {
+        match &self.exploration.found {
+            Some(_) => Exit::Violated,
+            None if self.was_interrupted => Exit::Interrupted,
+            None if !self.is_exhausted() => Exit::Inconclusive,
+            None => Exit::Holds,
+        }
+    }
+
+    /// Returns the properties of the algorithm's runs that this scope leaves out.
+    fn left_to_sweeps(&self, subject: &Subject) -> Vec<&'static str> {
+        let node = (subject.node)(&Config { nodes: self.exploration.nodes, ..Config::new(0) });
+        let (all, verdicts) = ((subject.properties)(&node), self.exploration.verdicts());
+        all.into_iter().chain([LIVENESS]).filter(|name| verdicts.get(name).is_none()).collect()
+    }
+
+    fn verdicts(&self, subject: &Subject) -> Verdicts {
+        let mut verdicts = self.exploration.verdicts();
+        for name in self.left_to_sweeps(subject) {
+            verdicts.set(name, Verdict::NotChecked("this scope does not check it; sweeps do".to_owned()));
+        }
+        verdicts
+    }
+
+    /// Formats the speed. It goes to stderr, because it differs between runs.
+    pub(super) fn pace(&self) -> String {
+        let seconds = self.elapsed.as_secs_f64().max(1e-9);
+        format!(
+            "{:.1} s, {} steps a second",
+            seconds,
+            grouped((self.exploration.counts.generated as f64 / seconds) as u64)
+        )
+    }
+
+    pub(super) fn text(&self, subject: &Subject) -> String {
+        let explored = &self.exploration;
+        let Counts { generated, unique, depth } = explored.counts;
+        let states = match self.engine {
+            // Random walks keep no list of states, so a state is counted each time that a walk comes to it.
+            Engine::Simulation { .. } => format!("{} states of random walks", grouped(unique)),
+            _ => format!("{} states", grouped(unique)),
+        };
+        let mut lines = vec![
+            format!("{} · scope {}: {}", self.algorithm, explored.scope, explored.about),
+            format!("  bounds     {}", self.bounds()),
+            format!(
+                "  explored   {states}, {} steps between them, depth {depth}, by {}",
+                grouped(generated),
+                self.engine()
+            ),
+        ];
+        let always = explored
+            .always
+            .iter()
+            .map(|name| if *name == ASSERTION { "no assertion of a node fails" } else { name });
+        lines.push(format!("  always     {}", always.collect::<Vec<_>>().join(" · ")));
+        lines.push(format!("  unchecked  {} (sweeps check these)", self.left_to_sweeps(subject).join(" · ")));
+        let names = |did: bool| {
+            let those =
+                explored.sometimes.iter().filter(|about| about.did == did).map(|about| match about.depth {
+                    Some(depth) => format!("{} (depth {depth})", about.name),
+                    None => about.name.to_owned(),
+                });
+            those.collect::<Vec<_>>().join(" · ")
+        };
+        lines.push(format!("  sometimes  {}", names(true)));
+        if explored.sometimes.iter().any(|about| !about.did) {
+            lines.push(format!("  never      {}", names(false)));
+        }
+        lines.push(String::new());
+        if let Some(shown) = &explored.shown {
+            lines.extend(shown.headline(None));
+            lines.push(String::new());
+            lines.extend(shown.diagram(subject, MOST_ROWS).0);
+            self.name_file(self.files.len().saturating_sub(2), &mut lines);
+            lines.push(String::new());
+        } else if let Some(event) = &self.show {
+            lines.push(format!("  no path is shown: {event} did not occur"));
+            lines.push(String::new());
+        }
+        match &self.exploration.found {
+            Some(found) => self.tell(subject, found, &mut lines),
+            None if self.is_exhausted() => {
+                let verdicts = explored.verdicts();
+                let skipped = verdicts.not_checked();
+                for (names, reason) in &skipped {
+                    lines.push(format!("{UNSURE}? not checked{UNSURE:#}: {names}: {reason}"));
+                }
+                let holds = if skipped.is_empty() { "holds" } else { "the rest holds" };
+                lines.push(format!("{GOOD}✓ {holds}{GOOD:#} in every state within these bounds"));
+                if let Some(Listed { name, about, .. }) = &self.next {
+                    lines.push(format!(
+                        "  next       {} check {} --scope {name} ({about})",
+                        program(),
+                        self.algorithm
+                    ));
+                }
+            }
+            None => {
+                let why = if self.was_interrupted { "interrupted" } else { "search incomplete" };
+                lines.push(format!("{UNSURE}? {why}{UNSURE:#}: no violation in the explored states"));
+                if self.engine == Engine::Bfs && depth > 1 {
+                    lines.push(format!("  covered    every path of up to {}", count(depth - 1, "action")));
+                    lines.push("  next       a higher limit, a smaller --budget, or --engine simulation, which goes deeper".into());
+                }
+            }
+        }
+        lines.join("\n") + "\n"
+    }
+
+    fn tell(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
+        let Found { counterexample, depth, can_be_replayed } = found;
+        let (property, story) = (&counterexample.violation.property, &counterexample.violation.story);
+        let actions = count(counterexample.actions().len() as u64, "action");
+        lines.push(format!(
+            "{BAD}✗ {}{BAD:#}: {story}",
+            synod_protocol::Violation::heading_of(property, story)
+        ));
+        lines.push(format!("  {actions}, of {depth} on the checker's path"));
+        lines.push(String::new());
+        lines.extend(counterexample.diagram(subject, MOST_ROWS).0);
+        if !can_be_replayed {
+            lines.push(
+                "  a replay does not reproduce it: only the model checker checks this property, or one of the two has a bug"
+                    .into(),
+            );
+        }
+        self.name_file(0, lines);
+    }
+
+    /// Adds the command that plays this one of the files, and the timeline that lies beside it.
+    fn name_file(&self, place: usize, lines: &mut Vec<String>) {
+        if let Some([file, film]) = self.files.get(place..place + 2) {
+            lines.push(String::new());
+            lines.push(format!("  {} replay {}", program(), word(&file.display().to_string())));
+            lines.push(format!("  film: {}", film.display()));
+        }
+    }
+
+    /// Returns the report as JSON.
+    pub(super) fn json(&self, subject: &Subject) -> Value {
+        let explored = &self.exploration;
+        let sometimes = explored
+            .sometimes
+            .iter()
+            .map(|about| json!({ "name": about.name, "came_about": about.did, "depth": about.depth }));
+        json!({
+            "schema": "synod.check/1",
+            "algorithm": self.algorithm,
+            "scope": explored.scope,
+            "nodes": explored.nodes,
+            "budget": explored.budget.iter().map(|(name, part)| ((*name).to_owned(), json!(part))).collect::<serde_json::Map<_, _>>(),
+            "bounds": self.bounds(),
+            "engine": self.engine(),
+            "verdict": match self.exit() {
+                Exit::Holds => "holds",
+                Exit::Violated => "violated",
+                _ => "inconclusive",
+            },
+            "states": explored.counts.unique,
+            "steps": explored.counts.generated,
+            "depth": explored.counts.depth,
+            "exhausted": self.is_exhausted(),
+            "always": explored.always,
+            "properties": self.verdicts(subject),
+            "sometimes": sometimes.collect::<Vec<_>>(),
+            "violation": explored.found.as_ref().map(|found| json!({
+                "property": found.counterexample.violation.property,
+                "story": found.counterexample.violation.story,
+                "depth": found.depth,
+                "actions": found.counterexample.actions().len(),
+                "replayable": found.can_be_replayed,
+            })),
+            "files": self.files,
+        })
+    }
+}

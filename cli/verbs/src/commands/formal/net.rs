@@ -1,0 +1,255 @@
+//! `synod net`: analyses and draws a Petri net, or replays a run of two-phase commit on one.
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use anyhow::anyhow;
+use clap::{Args, ValueEnum};
+use serde_json::{Value, json};
+use synod_concurrency_nets::{
+    ExtendedNet, Invariant, Net, NoInvariants, models, place_invariants, transition_invariants,
+};
+
+use super::{Limits, Report, Watch, counted, mistake_in, read_model};
+use crate::{
+    commands::open,
+    exit::{self, Exit},
+    failure::Failure,
+};
+
+mod behaviour;
+
+const EXAMPLES: &str = "\
+Examples:
+  synod net mutex.pnml                               state space, deadlocks, bounds, liveness and invariants
+  synod net mutex.pnml --check live,safe             let these properties decide the exit code
+  synod net mutex.pnml --reach critical_1,waiting_2  a shortest firing sequence to such a marking
+  synod net mutex.pnml --never 'critical_1 + critical_2 > 1'
+  synod net mutex.pnml --invariants                  all invariants, without a search
+  synod net mutex.pnml --svg mutex.svg               also draw the net
+  synod net --replay trace.jsonl                     replay a trace of `synod run 2pc --whole` on a net of the protocol
+
+A condition compares sums of places with numbers (<, <=, =, >=, >), and commas join comparisons that must all hold. A place alone
+means that it has a token. A place goes by its name or its id; where that is ambiguous, write name:p3 or id:p3.
+concurrency/nets/README.md is the manual, and concurrency/nets/models/ has nets.";
+
+#[derive(Debug, Args)]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
+pub(crate) struct NetArgs {
+    /// A place/transition net in PNML or from PIPE, with or without inhibitor arcs
+    #[arg(value_name = "FILE", required_unless_present = "replay")]
+    file: Option<PathBuf>,
+
+    /// The properties that must hold, separated by commas [default: deadlock-free,bounded, unless --reach or --never is given]
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
+    check: Vec<Property>,
+
+    /// Require that a reachable marking meets the condition
+    #[arg(long, value_name = "CONDITION")]
+    reach: Vec<String>,
+
+    /// Require that no reachable marking meets the condition
+    #[arg(long, value_name = "CONDITION")]
+    never: Vec<String>,
+
+    /// Print all minimal place and transition invariants, and explore no marking
+    #[arg(long, conflicts_with_all = ["check", "reach", "never"])]
+    invariants: bool,
+
+    /// Fire the events of a recorded run of two-phase commit on the built-in net of that protocol
+    #[arg(long, value_name = "TRACE", conflicts_with_all = ["file", "check", "reach", "never", "invariants"])]
+    replay: Option<PathBuf>,
+
+    /// Draw the net with its initial marking, or with the marking at which a replay stopped
+    #[arg(long, value_name = "OUT")]
+    svg: Option<PathBuf>,
+
+    #[command(flatten)]
+    limits: Limits,
+
+    /// Print the result as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Property {
+    /// Every reachable marking enables a transition
+    DeadlockFree,
+    /// The net has finitely many reachable markings
+    Bounded,
+    /// No place ever has two tokens
+    Safe,
+    /// Every transition can fire at least once
+    QuasiLive,
+    /// Every transition can fire again from every reachable marking
+    Live,
+}
+
+/// Without `--invariants`, the report shows this many invariants of a kind, and gives up after this many steps of their search.
+const SOME_INVARIANTS: usize = 5;
+const SOME_STEPS: usize = 2_000;
+
+pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
+    let Some(file) = &args.file else { return replay(args, args.replay.as_deref().unwrap_or(Path::new(""))) };
+    let extended = ExtendedNet::from_pnml(&read_model(file)?).map_err(|error| mistake_in(file, &error))?;
+    let (net, extensions) = (extended.underlying(), extended.extensions());
+    let mut conditions = Vec::new();
+    for (flag, texts) in [("--reach", &args.reach), ("--never", &args.never)] {
+        for text in texts {
+            conditions.push(
+                extended.condition(text).map_err(|why| Failure::usage(anyhow!("{flag} '{text}': {why}")))?,
+            );
+        }
+    }
+    draw(args, || extended.to_svg(&net.initial_marking()))?;
+    let (places, transitions) = (net.places.len() as u64, net.transitions.len() as u64);
+    let mut report = Report::new(&format!(
+        "{}: {}, {}",
+        net.name,
+        counted(places, "place"),
+        counted(transitions, "transition")
+    ));
+    report.json =
+        json!({ "net": net.name, "places": places, "transitions": transitions, "extensions": extensions });
+    if !extensions.is_empty() {
+        report.row("extensions", &extensions.join(", "));
+    }
+    let mut watch = Watch::new(&args.limits);
+    if !args.invariants {
+        let analysis = extended.analyse(&conditions, &mut |states, bytes| watch.goes_on(states, bytes));
+        behaviour::report(&extended, &analysis, args, &mut report);
+    }
+    invariants(net, args.invariants, &mut watch, &mut report);
+    if !extensions.is_empty() {
+        report.row("", "the invariants follow from the ordinary arcs: each sum holds, but a T-invariant may be unable to fire");
+    }
+    Ok(watch.finish(report, args.json))
+}
+
+fn invariants(net: &Net, wants_all: bool, watch: &mut Watch<'_>, report: &mut Report) {
+    for (title, key, is_of_places) in
+        [("P-invariants", "place_invariants", true), ("T-invariants", "transition_invariants", false)]
+    {
+        let mut steps = 0;
+        let mut goes_on = |_rows, bytes| {
+            steps += 1;
+            (wants_all || steps <= SOME_STEPS) && watch.stop.is_none() && watch.goes_on(0, bytes)
+        };
+        let found = if is_of_places {
+            place_invariants(net, &mut goes_on)
+        } else {
+            transition_invariants(net, &mut goes_on)
+        };
+        report.json[key] = Value::Null;
+        let found = match found {
+            Ok(found) => found,
+            Err(why) => {
+                let text = match why {
+                    NoInvariants::Overflow => "unknown: a factor needs more than 63 bits",
+                    NoInvariants::Stopped if wants_all => "unknown",
+                    NoInvariants::Stopped => "not computed; use --invariants to compute them",
+                };
+                report.row(title, text);
+                report.require((!wants_all).then_some(true));
+                continue;
+            }
+        };
+        let (mut lines, all): (Vec<String>, Vec<Value>) =
+            found.iter().map(|it| invariant(net, it, is_of_places)).unzip();
+        report.json[key] = all.into();
+        if lines.is_empty() {
+            lines.push("none".into());
+        } else if !wants_all && lines.len() > SOME_INVARIANTS {
+            lines.truncate(SOME_INVARIANTS);
+            lines.push(format!("and {} more; --invariants prints all", found.len() - SOME_INVARIANTS));
+        }
+        for (at, line) in lines.iter().enumerate() {
+            report.row(if at == 0 { title } else { "" }, line);
+        }
+    }
+}
+
+fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, Value) {
+    let (mut terms, mut json) = (Vec::new(), json!({ "factors": {} }));
+    for &(at, factor) in invariant {
+        let name = if is_of_places { &net.places[at].name } else { &net.transitions[at].name };
+        terms.push(if factor == 1 { name.clone() } else { format!("{factor} {name}") });
+        json["factors"][name] = factor.into();
+    }
+    let mut text = terms.join(" + ");
+    if is_of_places {
+        let tokens: i128 = invariant
+            .iter()
+            .map(|(at, factor)| i128::from(*factor) * i128::from(net.places[*at].tokens))
+            .sum();
+        text += &format!(" = {tokens}");
+        json["tokens"] = u64::try_from(tokens).map_or_else(|_| tokens.to_string().into(), Value::from);
+    }
+    (text, json)
+}
+
+fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
+    let (mut trace, mut watch) = (open(path)?, Watch::new(&args.limits));
+    let replay =
+        synod_concurrency_nets::replay(&mut trace, &mut |states, bytes| watch.goes_on(states, bytes));
+    let replay = replay.map_err(|error| mistake_in(path, &error))?;
+    let (transactions, firings) =
+        (counted(replay.transactions, "transaction"), counted(replay.firings, "firing"));
+    let mut report = Report::new(&format!("two-phase commit: {transactions}, {firings}"));
+    report.json = json!({ "transactions": replay.transactions, "firings": replay.firings, "undone": replay.undone, "misfit": null });
+    report.stop = replay
+        .unread_from
+        .map(|line| format!("line {line} leaves steps out; record the run again with --whole"));
+    if replay.undone > 0 {
+        report.row("undone", &format!("{} whose records a crash lost", counted(replay.undone, "event")));
+    }
+    let Some(misfit) = replay.misfit else {
+        match replay.unread_from {
+            None => report.check("fits", Some(true), "every event fires its transition"),
+            Some(line) => {
+                report.check("fits", None, &format!("every event before line {line} fires its transition"))
+            }
+        }
+        let net = models::two_phase_commit(2);
+        draw(args, || net.to_svg(&net.initial_marking()))?;
+        return Ok(watch.finish(report, args.json));
+    };
+    let why = match misfit.lacks.is_empty() {
+        true => "the net has no such transition".to_owned(),
+        false => format!("it lacks a token in {}", misfit.lacks.join(" and ")),
+    };
+    let (line, transaction, transition) = (misfit.line, &misfit.transaction, &misfit.transition);
+    report.check(
+        "fits",
+        Some(false),
+        &format!("no: on line {line}, {transition} cannot fire for {transaction}: {why}"),
+    );
+    let (text, marking) = behaviour::marking(&misfit.net, &misfit.marking);
+    report.row("marking", &text);
+    let participants: Vec<_> =
+        (1..).zip(&misfit.participants).map(|(at, node)| format!("{at} is n{node}")).collect();
+    if !participants.is_empty() {
+        report.row("participants", &participants.join(", "));
+    }
+    report.json["misfit"] = json!({
+        "line": line, "transaction": transaction, "transition": transition, "lacks": misfit.lacks,
+        "marking": marking, "participants": misfit.participants,
+    });
+    draw(args, || misfit.net.to_svg(&misfit.marking))?;
+    Ok(watch.finish(report, args.json))
+}
+
+fn draw(args: &NetArgs, svg: impl FnOnce() -> String) -> Result<(), Failure> {
+    let Some(out) = &args.svg else { return Ok(()) };
+    let target = fs::canonicalize(out).ok();
+    if target.is_some()
+        && args.file.iter().chain(&args.replay).any(|input| fs::canonicalize(input).ok() == target)
+    {
+        return Err(Failure::usage(anyhow!("--svg {}: this is the input; name another file", out.display())));
+    }
+    fs::write(out, svg()).map_err(|error| {
+        Failure::environment(anyhow!("--svg {}: it cannot be written: {error}", out.display()))
+    })
+}

@@ -1,0 +1,151 @@
+//! `--otlp`: exports the spans of a run to a collector, and reports the result.
+use std::{
+    env,
+    time::{Duration, SystemTime},
+};
+
+use anstream::eprintln;
+use serde_json::{Value, json};
+use synod_lab_core::styles::DIM;
+use synod_protocol::Time;
+pub(super) use synod_telemetry::live::Target;
+use synod_telemetry::{
+    Spans,
+    live::{Change, Delivery, ExportError, Exporter},
+};
+
+use crate::{commands::grouped, failure::Failure};
+
+/// The result of an export.
+pub(super) struct Exported {
+    endpoint: String,
+    /// The service of the first trace: Jaeger's search begins with it.
+    service: Option<String>,
+    longest: Option<LongestWait>,
+    outcome: Result<Delivery, ExportError>,
+}
+
+/// The call for which a client waited longest, as the receiver has it.
+struct LongestWait {
+    title: String,
+    began: Time,
+    lasted: Duration,
+    trace: String,
+}
+
+/// Returns where the spans go: as the flag says, or else as the environment does.
+///
+/// Prints a warning for each environment variable that is ignored.
+pub(super) fn target(flag: &Option<Option<String>>) -> Result<Option<Target>, Failure> {
+    let Some(endpoint) = flag else { return Ok(None) };
+    let target = Target::from_environment(endpoint.as_deref(), |name| env::var(name).ok());
+    let target = target.map_err(|error| Failure::usage(anyhow::Error::new(error).context("--otlp")))?;
+    target.warnings().iter().for_each(|warning| eprintln!("warning: --otlp: {warning}"));
+    Ok(Some(target))
+}
+
+impl Exported {
+    /// If `summary` names the longest wait during a change of leader, that wait is used instead of the longest overall.
+    pub(super) fn new(target: &Target, spans: &Spans, summary: &str) -> Exported {
+        let mut longest = None;
+        let outcome = Exporter::to(target).and_then(|mut exporter| {
+            let delivery = exporter.deliver(spans, SystemTime::now())?;
+            let told = spans.waits().find(|wait| tells_of(summary, wait.title, wait.lasted));
+            longest = told.or_else(|| spans.longest_wait()).and_then(|wait| {
+                let (title, trace) = (wait.title.to_owned(), exporter.trace(wait.trace)?.to_string());
+                Some(LongestWait { title, began: wait.began, lasted: wait.lasted, trace })
+            });
+            Ok(delivery)
+        });
+        let first = spans.traces.first().map(|story| spans.services[story.spans[0].service].clone());
+        Exported { endpoint: target.endpoint(), service: first, longest, outcome }
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.outcome.is_err()
+    }
+
+    /// Prints errors and warnings about the export on stderr.
+    pub(super) fn complain(&self) {
+        match &self.outcome {
+            Err(error) => eprintln!("error: --otlp: {error}"),
+            Ok(Delivery { rejected, warnings, .. }) => {
+                let said = match warnings.join("; ") {
+                    none if none.is_empty() => "no reason given".to_owned(),
+                    said => said,
+                };
+                match rejected {
+                    0 if warnings.is_empty() => {}
+                    0 => eprintln!("warning: --otlp: {} says: {said}", self.endpoint),
+                    _ => eprintln!(
+                        "warning: --otlp: {} rejected {} spans: {said}",
+                        self.endpoint,
+                        grouped(*rejected)
+                    ),
+                }
+            }
+        }
+    }
+
+    /// Returns the trace at the receiver that shows the change of leader, or the longest wait, in this line of the report.
+    pub(super) fn trace_of(&self, line: &str) -> Option<String> {
+        if let Some(wait) = self.longest.as_ref().filter(|wait| tells_of(line, &wait.title, wait.lasted)) {
+            return Some(wait.trace.clone());
+        }
+        let Delivery { leaders, .. } = self.outcome.as_ref().ok()?;
+        let tells = |change: &&Change| {
+            let leads = change.title.split(' ').find(|word| word.starts_with('n'));
+            leads
+                .is_some_and(|node| line.starts_with(&format!("{:>8}  {node} leads ", change.at.to_string())))
+        };
+        leaders.iter().find(tells).map(|change| change.trace.to_string())
+    }
+
+    /// Says how many spans the receiver accepted, and how to find them in Jaeger.
+    pub(super) fn text(&self) -> Option<String> {
+        let Delivery { run, accepted, .. } = self.outcome.as_ref().ok()?;
+        let service = self.service.iter().map(|service| format!("service {service}, "));
+        let service: String = service.collect();
+        Some(format!("{} spans; in Jaeger: {service}tag synod.run={run}", grouped(*accepted)))
+    }
+
+    /// Describes the longest wait and its trace. Returns `None` if the summary already has it.
+    pub(super) fn longest_wait(&self, summary: &str) -> Option<String> {
+        let LongestWait { title, began, lasted, trace } = self.longest.as_ref()?;
+        if tells_of(summary, title, *lasted) {
+            return None;
+        }
+        Some(format!("{:.3} s, {title}, from {began} on {DIM}· trace {trace}{DIM:#}", lasted.as_secs_f64()))
+    }
+
+    pub(super) fn json(&self) -> Value {
+        match &self.outcome {
+            Ok(Delivery { run, accepted, rejected, warnings, leaders }) => {
+                let leaders = leaders.iter().map(|Change { at, title, trace }| {
+                    json!({ "at": at, "title": title, "trace": trace.to_string() })
+                });
+                json!({
+                    "spans": accepted,
+                    "rejected": rejected,
+                    "warnings": warnings,
+                    "run": run,
+                    "leaders": leaders.collect::<Vec<_>>(),
+                    "longest_wait": self.longest.as_ref().map(|LongestWait { title, began, lasted, trace }| {
+                        let wait_ns = u64::try_from(lasted.as_nanos()).unwrap_or(u64::MAX);
+                        json!({ "at": began, "title": title, "wait_ns": wait_ns, "trace": trace })
+                    }),
+                })
+            }
+            Err(error) => json!({ "error": error.to_string() }),
+        }
+    }
+}
+
+/// Returns whether a text says how long a client waited for this call, whose title ends with its client and its number: `put 6 60 c6#185`.
+fn tells_of(text: &str, title: &str, lasted: Duration) -> bool {
+    let call = title.rsplit_once(' ').and_then(|(asked, call)| Some((asked, call.split_once('#')?.0)));
+    let lasted = format!(" {:.3} s", lasted.as_secs_f64());
+    call.is_some_and(|(asked, client)| {
+        text.contains(&format!(" by {client} for `{asked}`")) && text.contains(&lasted)
+    })
+}

@@ -1,0 +1,186 @@
+//! Turns the command line into the configuration of a run.
+use std::path::PathBuf;
+
+use anstream::eprintln;
+use anyhow::anyhow;
+use serde_json::Value as Json;
+use synod_lab_core::{
+    Entry, RunDefaults, again,
+    draw::{Overrides, try_draw},
+    node_knobs,
+    settings::{self, Settings},
+};
+use synod_simulator::{Config, Fault, Override, Scenario};
+
+use super::warn_of_idle_damage;
+use crate::{args::RunArgs, commands::read_scenario, failure::Failure};
+
+/// The settings that also have a flag.
+const FLAGS: [(&str, &str); 4] =
+    [("nodes", "--nodes"), ("clients", "--clients"), ("operations", "--ops"), ("safety", "--sim-time")];
+
+/// The options of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Options {
+    pub(super) entry: &'static Entry,
+    pub(super) seed: u64,
+    /// `None`: all faults that the algorithm is made for, or those of the scenario.
+    faults: Option<Vec<Fault>>,
+    /// The seed draws the whole run, as in a sweep.
+    swarm: bool,
+    /// The defaults of the algorithm's lecture, if the run is one.
+    pub(super) lecture: Option<RunDefaults>,
+    /// The path of the scenario, and the scenario.
+    scenario: Option<(PathBuf, Scenario)>,
+    /// All settings of the command line. A flag is only another way to write one.
+    set: Vec<Override>,
+    /// How many of them, from the first one on, were written as [`FLAGS`].
+    flags: usize,
+}
+
+impl Options {
+    pub(crate) fn new(args: &RunArgs, seed: u64) -> Result<Options, Failure> {
+        let entry = args.algorithm;
+        let lecture = args.lecture.then(|| entry.lecture()).transpose().map_err(|error| {
+            Failure::usage(anyhow!("--lecture: `Simulated::LECTURE` of {}: {error}", entry.name()))
+        })?;
+        let scenario = match &args.scenario {
+            Some(file) => Some((file.clone(), read_scenario(entry, file)?)),
+            None => None,
+        };
+        let values = [
+            args.nodes.map(|nodes| nodes.to_string()),
+            args.clients.map(|clients| clients.to_string()),
+            args.ops.map(|operations| operations.to_string()),
+            args.sim_time.map(again::span),
+        ];
+        let flags = values.iter().flatten().count();
+        let set =
+            FLAGS.iter().zip(values).filter_map(|((name, _), value)| Some(((*name).to_owned(), value?)));
+        let fault_settings = args.faults.iter().flat_map(|faults| faults.settings.clone());
+        let explicit = args.set.iter().map(|setting| setting.0.clone());
+        let set = node_knobs::named(
+            &entry.subject,
+            set.chain(args.liars.knobs()).chain(fault_settings).chain(explicit),
+        );
+        let faults = args.faults.clone().map(|faults| faults.classes);
+        Ok(Options { entry, seed, faults, swarm: args.swarm, lecture, scenario, set, flags })
+    }
+
+    /// Returns the configuration of the simulator and of each node.
+    ///
+    /// # Errors
+    /// A setting is invalid, or the algorithm needs more nodes.
+    pub(crate) fn configured(&self) -> Result<(Config, Json), Failure> {
+        self.resolve(self.scenario(), &self.set, self.seed).map_err(|why| Failure::usage(anyhow!(why)))
+    }
+
+    pub(crate) fn with_seed(&self, seed: u64) -> Options {
+        Options { seed, ..self.clone() }
+    }
+
+    fn scenario(&self) -> Option<&Scenario> {
+        self.scenario.as_ref().map(|(_, scenario)| scenario)
+    }
+
+    fn resolve(
+        &self,
+        scenario: Option<&Scenario>,
+        set: &[Override],
+        seed: u64,
+    ) -> Result<(Config, Json), String> {
+        let subject = &self.entry.subject;
+        if self.swarm {
+            let faults = self.faults.as_deref().unwrap_or(subject.faults);
+            return try_draw(subject, seed, faults, &Overrides { scenario: None, set: set.to_vec() });
+        }
+        let mut settings = Settings::new(self.lecture.clone().unwrap_or_else(|| self.usual(set)));
+        (settings.faults, settings.scenario) = (self.faults.clone(), scenario.cloned());
+        (settings.set, settings.is_lecture) = (set.to_vec(), self.lecture.is_some());
+        settings.resolve(subject, seed)
+    }
+
+    /// Returns the defaults of a run. An algorithm's own defaults are made for its own faults and its own number of nodes. With others, the
+    /// defaults are the common ones, a minute of faults, but the cluster does not shrink.
+    fn usual(&self, set: &[Override]) -> RunDefaults {
+        let (own, common) = ((self.entry.usual)(), RunDefaults::default());
+        let nodes = set.iter().rfind(|(name, _)| name == "nodes").map(|(_, nodes)| nodes.trim().parse());
+        let is_own =
+            self.faults.is_none() && self.scenario.is_none() && nodes.is_none_or(|it| it == Ok(own.nodes));
+        if is_own { own } else { RunDefaults { nodes: own.nodes.max(common.nodes), ..common } }
+    }
+
+    /// Returns the settings that change nothing in any of these seeds.
+    pub(crate) fn without_effect(&self, seeds: &[u64]) -> Vec<Override> {
+        let configure = |scenario: Option<&_>, set: &[_], seed| self.resolve(scenario, set, seed).ok();
+        settings::without_effect(&self.entry.subject, (self.scenario(), &self.set), seeds, &configure)
+    }
+
+    /// Warns of settings that have another effect than one may expect. `idle` has those that have none in this number of seeds.
+    pub(crate) fn warn(&self, config: &Config, idle: &[Override], seeds: usize) {
+        let (subject, name, nodes) = (&self.entry.subject, self.entry.name(), config.nodes);
+        let is_given = |wanted: &str| self.set.iter().any(|(name, _)| name == wanted);
+        let tolerance = (subject.tolerance)(&config.workload(), nodes);
+        if is_given("nodes") && nodes.is_multiple_of(2) && tolerance.needed.is_none() && !self.swarm {
+            eprintln!(
+                "warning: --nodes {nodes}: with an even number, {} crashes stop the cluster, the same as with {} nodes",
+                nodes / 2,
+                nodes - 1
+            );
+        }
+        let liars = config.liars.plan.identities().len();
+        if liars > 0 && config.liveness.operations == 0 {
+            eprintln!(
+                "warning: {name} may not tolerate this many Byzantine nodes ({liars}), so this run checks only safety"
+            );
+        }
+        warn_of_idle_damage(name, config, &|fault| {
+            self.faults.is_some() || self.scenario.is_some() || is_given(&format!("nemesis.{}", fault.name()))
+        });
+        warn_of_settings(config, &self.set, idle, seeds);
+    }
+
+    /// Returns the command that repeats this run. It leaves out the flags without which the run is the same.
+    pub(crate) fn command(&self) -> String {
+        let (mut short, run) = (self.clone(), self.configured().ok());
+        let is_the_same = |shorter: &Options| shorter.configured().ok() == run;
+        for place in (0..self.flags).rev() {
+            let mut shorter = Options { flags: short.flags - 1, ..short.clone() };
+            shorter.set.remove(place);
+            short = if is_the_same(&shorter) { shorter } else { short };
+        }
+        let shorter = Options { faults: None, ..short.clone() };
+        let Options { faults, set, flags, .. } = if is_the_same(&shorter) { shorter } else { short };
+        let mut command = format!("{} run {} --seed {}", again::program(), self.entry.name(), self.seed);
+        if let Some((file, _)) = &self.scenario {
+            command += &format!(" --scenario {}", again::word(&file.display().to_string()));
+        }
+        if self.swarm {
+            command += " --swarm";
+        }
+        if self.lecture.is_some() {
+            command += " --lecture";
+        }
+        command.extend(faults.map(|faults| again::faults(&faults)));
+        for (name, value) in &set[..flags] {
+            command.extend(
+                FLAGS.iter().find(|(known, _)| known == name).map(|(_, flag)| format!(" {flag} {value}")),
+            );
+        }
+        command + &again::knobs(&set[flags..])
+    }
+}
+
+/// Prints the warnings that all subcommands share. `idle` has the settings that changed nothing in this number of seeds.
+pub(crate) fn warn_of_settings(config: &Config, set: &[Override], idle: &[Override], seeds: usize) {
+    settings::warnings(config, set).iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let runs = match seeds {
+        1 => "the run is".to_owned(),
+        seeds => format!("the first {seeds} seeds are"),
+    };
+    for (name, value) in idle {
+        eprintln!(
+            "warning: {name}={value} has no effect: {runs} the same without it; it may need a fault, another setting or a longer run"
+        );
+    }
+}

@@ -1,0 +1,77 @@
+//! Describes the rules of a scenario.
+use std::{ops::Range, time::Duration};
+
+use synod_simulator::{Action, Moment, Rule, Scenario, When, Who};
+
+/// Returns a line for each rule: `at 0ns: partition (one) for n5, 700ms to 900ms long`.
+pub(super) fn describe(scenario: &Scenario) -> impl Iterator<Item = String> {
+    scenario.rules.iter().map(rule)
+}
+
+fn rule(Rule { when, pick }: &Rule) -> String {
+    let when = match when {
+        When::Every(pause) => format!("every {}", span(pause)),
+        When::At(moment) => format!("at {}", at(*moment)),
+        When::Holds { predicate, pause } => {
+            format!("when {predicate}, and again after {}", span(pause))
+        }
+    };
+    let pick: Vec<String> = pick.iter().map(action).collect();
+    format!("{when}: {}", pick.join(", or "))
+}
+
+fn at(moment: Moment) -> String {
+    match moment {
+        Moment::After(time) => format!("{time:?}"),
+        Moment::Share(share) => format!("{}%", share * 100.0),
+    }
+}
+
+fn action(Action { does, who, lasts, shape, kind }: &Action) -> String {
+    let who = match who {
+        Who::Any => "anybody".to_owned(),
+        Who::Favourite => "the leader".to_owned(),
+        Who::It => "that node".to_owned(),
+        Who::Minority => "a minority".to_owned(),
+        Who::Majority => "a majority".to_owned(),
+        Who::All => "all".to_owned(),
+        Who::Node(node) => node.to_string(),
+    };
+    let shape = shape.map(|shape| format!(" ({})", shape.name())).unwrap_or_default();
+    let kind = kind.as_ref().map(|kind| format!(" of {kind}")).unwrap_or_default();
+    format!("{does}{shape}{kind} for {who}, {} long", span(lasts))
+}
+
+fn span(Range { start, end }: &Range<Duration>) -> String {
+    if start == end { format!("{start:?}") } else { format!("{start:?} to {end:?}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use synod_protocol::NodeId;
+    use synod_simulator::Fault;
+
+    use super::*;
+
+    #[test]
+    fn rules_read_as_sentences() {
+        let s = Duration::from_secs;
+        let scenario = Scenario::new("")
+            .at(Moment::Share(0.5), [Action::new(Fault::Partition, s(1)..s(2)).who(Who::Node(NodeId(5)))])
+            .when(
+                "somebody_leads",
+                s(3)..s(3),
+                [
+                    Action::new(Fault::Crash, s(1)..s(1)).who(Who::It),
+                    Action::new(Fault::Pause, s(1)..s(2)).who(Who::Favourite),
+                ],
+            );
+        assert_eq!(
+            describe(&scenario).collect::<Vec<_>>(),
+            [
+                "at 50%: partition for n5, 1s to 2s long",
+                "when somebody_leads, and again after 3s: crash for that node, 1s long, or pause for the leader, 1s to 2s long",
+            ]
+        );
+    }
+}

@@ -1,0 +1,410 @@
+//! `synod sweep`: runs many seeds, each with a cluster and faults of its own, and shrinks the runs that fail.
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::atomic::{AtomicBool, Ordering},
+    time::{Duration, Instant},
+};
+
+use anstream::{eprintln, println};
+use indicatif::ProgressBar;
+use serde_json::{Value, json};
+use synod_lab_core::{
+    Entry,
+    counterexample::limit::Limit,
+    draw::{Overrides, try_draw},
+    node_knobs, settings,
+    sweep::{
+        self, Options, Progress, Report, Shrinking,
+        coverage::Coverage,
+        tally::{SCHEMA, Tally, Violated},
+        usual_folder,
+    },
+};
+use synod_simulator::{Config, Fault, Scenario};
+
+use super::{
+    fault_model, grouped, interruptible, progress_bar, read_scenario,
+    run::{warn_of_idle_damage, warn_of_settings},
+    unreadable,
+};
+use crate::{
+    args::SweepArgs,
+    exit::Exit,
+    failure::{Failure, told},
+    files::Folder,
+};
+
+/// The result of a sweep, with the files and the speed of this machine.
+struct Outcome {
+    tally: Tally,
+    coverage: Coverage,
+    reports: Vec<Report>,
+    files: Vec<PathBuf>,
+    /// Why some files could not be written. The result is printed all the same.
+    unwritten: Option<anyhow::Error>,
+    was_interrupted: bool,
+    /// Measured in real time, so only people see it: JSON has nothing that differs between machines.
+    seeds_per_second: f64,
+}
+
+pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
+    let Some(entry) = args.algorithm else { return merge(&args) };
+    let scenario = match args.scenario {
+        Some(file) => Some((file.clone(), read_scenario(entry, &file)?)),
+        None => None,
+    };
+    // Without a list of faults, only the scenario and the classes that it names inject faults.
+    let faults = match (&args.faults, &scenario) {
+        (Some(faults), _) => faults.classes.clone(),
+        (None, Some(_)) => Vec::new(),
+        (None, None) => entry.subject.faults.to_vec(),
+    };
+    let fault_settings = args.faults.unwrap_or_default().settings;
+    let explicit = args.set.into_iter().map(|setting| setting.0);
+    let set = node_knobs::named(&entry.subject, args.liars.knobs().chain(fault_settings).chain(explicit));
+    let options = Options {
+        seeds: args.seeds,
+        shard: args.shard,
+        faults,
+        overrides: Overrides { scenario, set },
+        jobs: args.jobs.map(usize::from),
+        keep_going: args.keep_going,
+    };
+    let shard = args.shard.map(|shard| format!(", shard {shard}")).unwrap_or_default();
+    let interrupted = interruptible("sweep");
+    eprintln!("sweeping {} seeds {}{shard}", entry.name(), args.seeds);
+    if args.seeds.count(args.shard) == 0 {
+        eprintln!("warning: this shard has no seeds, because there are fewer seeds than shards");
+    }
+    args.film.check()?;
+    let shrinks_for = Duration::from_secs(args.shrink_seconds.into());
+    let outcome = execute(entry, &options, args.out.as_deref(), shrinks_for, &interrupted)?;
+    args.film.write(&entry.subject, outcome.reports.first().map(Report::counterexample))?;
+    if let Some(error) = &outcome.unwritten {
+        eprintln!("error: {}", told(error));
+    }
+    warn_of_rare_checks(&outcome.tally, &outcome.coverage);
+    if args.json {
+        println!("{:#}", outcome.json());
+        return Ok(outcome.exit());
+    }
+    for report in &outcome.reports {
+        report.lines.iter().for_each(|line| println!("{line}"));
+        println!();
+    }
+    summary(&outcome.tally, &outcome.coverage);
+    if !outcome.tally.violated.is_empty() {
+        let counts = serde_json::from_value(outcome.tally.counts.clone().into()).unwrap_or_default();
+        if let Some(note) = fault_model::broken_assumptions(entry, options.faults.iter().copied(), &counts) {
+            println!("{note}");
+        }
+    }
+    eprintln!("{} seeds/s", grouped(outcome.seeds_per_second as u64));
+    if outcome.was_interrupted && outcome.tally.left > 0 {
+        eprintln!("interrupted: {} seeds were not run", grouped(outcome.tally.left));
+    }
+    Ok(outcome.exit())
+}
+
+/// Sweeps, shrinks what it found, and writes the files.
+fn execute(
+    entry: &Entry,
+    options: &Options,
+    out: Option<&Path>,
+    shrinks_for: Duration,
+    interrupted: &AtomicBool,
+) -> Result<Outcome, Failure> {
+    let subject = &entry.subject;
+    let folder = out.map(Folder::open).transpose().map_err(Failure::environment)?;
+    check(entry, options)?;
+    let mut bar = Bar(progress("sweeping", options.seeds.count(options.shard)));
+    let began = Instant::now();
+    let (sweep::Swept { tally, refused }, coverage) =
+        sweep::sweep_with_coverage(subject, options, interrupted, &mut bar);
+    let seeds_per_second = tally.runs as f64 / began.elapsed().as_secs_f64().max(1e-9);
+    bar.0.finish_and_clear();
+    if let Some((seed, error)) = refused {
+        let error = anyhow::Error::new(error).context(format!("seed {seed} cannot run with these options"));
+        if tally.violated.is_empty() {
+            return Err(Failure::usage(error));
+        }
+        eprintln!("warning: the sweep ends there: {}", told(&error));
+    }
+    // The report is written before anything is shrunk, and each counterexample as soon as it is there, because shrinking may be
+    // interrupted.
+    let (mut files, mut unwritten) = (Vec::new(), None);
+    let mut keep = |written: anyhow::Result<Vec<PathBuf>>| match written {
+        Ok(more) => files.extend(more),
+        Err(error) => {
+            unwritten.get_or_insert(error);
+        }
+    };
+    if let Some(folder) = folder {
+        let text = format!("{:#}\n", document(&tally, &coverage));
+        keep(folder.finish_with(&[(tally.file_name(), text)]));
+    }
+    let out = out.map_or_else(|| usual_folder(subject), Path::to_path_buf);
+    let (mut reports, mut limit) = (Vec::new(), None);
+    sweep::reports(subject, options, &out, &tally.violated, interrupted, &mut |shrinking| match shrinking {
+        Shrinking::Begins { seed } => {
+            let story =
+                tally.violated.iter().find(|violated| violated.seed == seed).map_or("", |it| &it.story);
+            eprintln!("seed {seed}: shrinking its counterexample: {story}");
+            // The old limit must end first, because it puts back the one that came before it.
+            drop(limit.take());
+            limit = Some(Limit::start(shrinks_for, |line| eprintln!("{line}")));
+        }
+        Shrinking::Done(mut report) => {
+            if let Some(note) = limit.take().and_then(|limit| limit.note("--shrink-seconds")) {
+                let effort = report.found.effort.note();
+                report.lines.retain(|line| Some(line) != effort.as_ref());
+                report.lines.push(note);
+            }
+            keep(Folder::open(&out).and_then(|folder| folder.finish_with(&report.files)));
+            reports.push(*report);
+        }
+        Shrinking::Unshrunk { seed } => {
+            let again = options.again(subject, seed);
+            eprintln!("seed {seed}: its counterexample was not shrunk; to shrink it: {again}");
+        }
+    });
+    let was_interrupted = interrupted.load(Ordering::Relaxed);
+    Ok(Outcome { tally, coverage, reports, files, unwritten, was_interrupted, seeds_per_second })
+}
+
+/// A setting gets a warning if it changes none of this many seeds. Each seed injects only some of the faults.
+const SEEDS_FOR_AN_EFFECT: usize = 30;
+
+/// Checks the settings before the sweep begins.
+fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
+    let subject = &entry.subject;
+    let Overrides { scenario, set } = &options.overrides;
+    let configure = |scenario: Option<&Scenario>, set: &[_], seed| {
+        let overrides =
+            Overrides { scenario: scenario.map(|it| (PathBuf::new(), it.clone())), set: set.to_vec() };
+        try_draw(subject, seed, &options.faults, &overrides)
+    };
+    let scenario = scenario.as_ref().map(|(_, scenario)| scenario);
+    let (first, _) =
+        configure(scenario, set, options.seeds.from).map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
+    let seeds: Vec<u64> = options.seeds.of(options.shard).take(SEEDS_FOR_AN_EFFECT).collect();
+    let valid = |scenario: Option<&_>, set: &[_], seed| configure(scenario, set, seed).ok();
+    warn_of_settings(
+        &first,
+        set,
+        &settings::without_effect(subject, (scenario, set), &seeds, &valid),
+        seeds.len(),
+    );
+    // The default faults contain some that apply only to larger clusters, and need no warning.
+    if options.faults != subject.faults {
+        let mut config = Config::new(0).with_faults(&options.faults);
+        if let Some((_, scenario)) = &options.overrides.scenario {
+            config = config.with_scenario(scenario.clone());
+        }
+        config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
+        warn_of_idle_damage(entry.name(), &config, &|_: Fault| true);
+    }
+    Ok(())
+}
+
+struct Bar(ProgressBar);
+
+impl Progress for Bar {
+    fn done(&mut self, runs: u64, first: Option<&Violated>) {
+        if let Some(Violated { seed, property, story }) = first {
+            self.0.suspend(|| {
+                eprintln!("seed {seed}: {}", synod_protocol::Violation::heading_of(property, story))
+            });
+        }
+        self.0.set_position(runs);
+    }
+}
+
+/// Returns a progress bar behind the word `doing`. It is shown only on a terminal.
+pub(super) fn progress(doing: &str, seeds: u64) -> ProgressBar {
+    let template = "{prefix} {bar:30} {pos} of {len} seeds, {per_sec}, eta {eta}";
+    progress_bar(Some(seeds), template).with_prefix(doing.to_owned())
+}
+
+impl Outcome {
+    fn exit(&self) -> Exit {
+        match (exit(&self.tally), self.was_interrupted) {
+            (_, true) => Exit::Interrupted,
+            (Exit::Holds, _) if self.unwritten.is_some() => Exit::Environment,
+            (exit, _) => exit,
+        }
+    }
+
+    /// Returns the report as JSON: the tally, and the files.
+    fn json(&self) -> Value {
+        let story = |report: &Report| {
+            let (found, before) = (report.counterexample(), report.found.before);
+            json!({
+                "seed": report.seed,
+                "property": found.violation.property,
+                "actions": found.actions().len(),
+                "actions_before": before.filter(|_| !found.needs_timing()),
+                "cut_short": report.found.effort.is_cut_short,
+                "needs_timing": found.needs_timing(),
+                "deviations": found.deviations().map(<[_]>::len),
+                "deviations_before": before.filter(|_| found.needs_timing()),
+            })
+        };
+        json!({
+            "tally": document(&self.tally, &self.coverage),
+            "failures": self.tally.failures(),
+            "stories": self.reports.iter().map(story).collect::<Vec<_>>(),
+            "files": self.files,
+            "unwritten": self.unwritten.as_ref().map(told),
+            "interrupted": self.was_interrupted,
+            "seeds_per_second": self.seeds_per_second,
+        })
+    }
+}
+
+/// The key under which a sweep's report says in how many seeds each property was checked. Versions up to 0.1.0 do not write it.
+const PROPERTIES: &str = "properties";
+
+fn document(tally: &Tally, coverage: &Coverage) -> Value {
+    let mut document = json!(tally);
+    if coverage.iter().next().is_some() {
+        document[PROPERTIES] = json!(coverage);
+    }
+    document
+}
+
+/// A sweep that a violation has ended has too few seeds for this warning to mean anything.
+fn warn_of_rare_checks(tally: &Tally, coverage: &Coverage) {
+    if tally.violated.is_empty() {
+        coverage.warnings(tally.runs).iter().for_each(|warning| eprintln!("warning: {warning}"));
+    }
+}
+
+/// Returns the exit code of a tally.
+fn exit(tally: &Tally) -> Exit {
+    if !tally.violated.is_empty() {
+        Exit::Violated
+    } else if tally.left > 0 || !tally.undecided.is_empty() {
+        Exit::Inconclusive
+    } else {
+        Exit::Holds
+    }
+}
+
+/// Prints the totals of all seeds.
+fn summary(tally: &Tally, coverage: &Coverage) {
+    let count = |name: &str| grouped(tally.counts.get(name).and_then(|count| count.as_u64()).unwrap_or(0));
+    println!(
+        "seeds        {} of {}, {} violated, {} undecided",
+        grouped(tally.runs),
+        grouped(tally.runs + tally.left),
+        tally.violated.len(),
+        tally.undecided.len()
+    );
+    println!(
+        "simulated    {} s; {} messages, {} calls, {} crashes, {} cuts",
+        grouped((tally.virtual_ns / 1_000_000_000) as u64),
+        count("delivered"),
+        count("ok"),
+        count("crashes"),
+        count("partitions"),
+    );
+    checked(tally, coverage);
+    sometimes(tally);
+    let told = |seeds: &mut dyn ExactSizeIterator<Item = u64>| {
+        let more = if seeds.len() > 12 { " …" } else { "" };
+        seeds.take(12).map(|seed| seed.to_string()).collect::<Vec<_>>().join(" ") + more
+    };
+    if tally.violated.len() > 1 {
+        println!("violated by  {}", told(&mut tally.violated.iter().map(|violated| violated.seed)));
+        tally.failures().iter().for_each(|failure| println!("failures     {failure}"));
+    }
+    if !tally.undecided.is_empty() {
+        println!("undecided    {}", told(&mut tally.undecided.iter().copied()));
+    }
+}
+
+/// Prints in how many seeds each property was checked.
+fn checked(tally: &Tally, coverage: &Coverage) {
+    let (always, others): (Vec<_>, Vec<_>) =
+        coverage.iter().partition(|checked| checked.seeds() == tally.runs);
+    if !always.is_empty() {
+        let names: Vec<&str> = always.iter().map(|checked| checked.property.as_str()).collect();
+        println!("checked      in every seed: {}", names.join(", "));
+    }
+    // A failed assertion is a property only of the seeds in which it fails.
+    for checked in
+        others.iter().filter(|checked| checked.holds + checked.not_checked > 0 || checked.violated == 0)
+    {
+        let (seeds, property) = (grouped(checked.seeds()), &checked.property);
+        println!(
+            "checked      in {seeds} of {} seeds: {property} ({})",
+            grouped(tally.runs),
+            checked.reason()
+        );
+    }
+}
+
+/// Prints which coverage goals the seeds reached, and which are untested.
+fn sometimes(tally: &Tally) {
+    for (name, count) in tally.sometimes.reached() {
+        let first = tally.first_seeds.get(name).map(|seed| format!(", first in seed {seed}"));
+        let (count, name) = (grouped(count), name.replace('_', " "));
+        println!("sometimes    {count:>9} × {name}{}", first.unwrap_or_default());
+    }
+    for name in tally.sometimes.unreached() {
+        println!("untested     {}", name.replace('_', " "));
+    }
+}
+
+fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
+    let (mut parts, mut coverage) = (Vec::new(), Some(Coverage::default()));
+    for path in &args.merge {
+        let (part, its) = tally_of(path).map_err(Failure::usage)?;
+        // The counts of only some shards would say too little about the whole.
+        match (&mut coverage, its) {
+            (Some(coverage), Some(its)) => coverage.merge(&its),
+            _ if part.runs == 0 => {}
+            _ => coverage = None,
+        }
+        parts.push(part);
+    }
+    let coverage = coverage.unwrap_or_default();
+    let tally = Tally::merge(parts).map_err(|why| Failure::usage(anyhow::anyhow!("--merge: {why}")))?;
+    warn_of_rare_checks(&tally, &coverage);
+    if args.json {
+        println!("{:#}", document(&tally, &coverage));
+    } else {
+        for violated in &tally.violated {
+            println!(
+                "✗ seed {}: {}: {}",
+                violated.seed,
+                synod_protocol::Violation::heading_of(&violated.property, &violated.story),
+                violated.story
+            );
+        }
+        summary(&tally, &coverage);
+    }
+    Ok(exit(&tally))
+}
+
+fn tally_of(path: &Path) -> anyhow::Result<(Tally, Option<Coverage>)> {
+    let refuse = |why: String| anyhow::anyhow!("{}: {why}", path.display());
+    let text = fs::read_to_string(path).map_err(|error| refuse(unreadable(&error)))?;
+    let value: serde_json::Value = serde_json::from_str(&text)
+        .map_err(|error| refuse(format!("it is not a sweep report, or it was cut short ({error})")))?;
+    match value["schema"].as_str() {
+        Some(SCHEMA) => {}
+        other => {
+            let other = other.unwrap_or("no schema");
+            return Err(refuse(format!("it has {other}, and this program reads {SCHEMA}: sweep again")));
+        }
+    }
+    let coverage = serde_json::from_value(value[PROPERTIES].clone())
+        .map_err(|error| refuse(format!("its \"{PROPERTIES}\" cannot be read ({error}); was it edited?")))?;
+    let tally: Tally = serde_json::from_value(value)
+        .map_err(|error| refuse(format!("it is an incomplete sweep report ({error})")))?;
+    tally.check().map_err(|why| refuse(format!("{why}; was it edited? Sweep this shard again")))?;
+    Ok((tally, coverage))
+}

@@ -1,0 +1,68 @@
+//! The coverage goals of replicated data types. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+use std::collections::BTreeMap;
+
+use synod_crdt::{VersionVector, replica::CrdtMessage};
+use synod_protocol::{Input, NodeId, Nodes, Place, Step, StepKind};
+use synod_simulator::{Predicates, Sometimes, Tally};
+
+use super::CrdtNode;
+
+/// Detects the coverage goals. It remembers what each server had.
+#[derive(Debug, Default)]
+pub(super) struct CrdtCoverage {
+    before: BTreeMap<NodeId, Before>,
+}
+
+#[derive(Debug, Default)]
+struct Before {
+    updates: VersionVector,
+    owes: bool,
+}
+
+impl Sometimes<CrdtNode> for CrdtCoverage {
+    fn names(&self) -> &'static [&'static str] {
+        &[
+            "changes_at_the_same_time_met",
+            "server_crashed_with_updates_that_others_lacked",
+            "several_titles_at_once",
+            "update_waited_for_an_earlier_one",
+        ]
+    }
+
+    fn watch(&mut self, step: &Step<'_, CrdtNode>, nodes: Nodes<'_, CrdtNode>, tally: &mut Tally) {
+        let Place::Node(id) = step.place else { return };
+        let before = self.before.entry(id).or_default();
+        match &step.what {
+            StepKind::Crashed { .. } if before.owes => {
+                tally.reach("server_crashed_with_updates_that_others_lacked");
+            }
+            StepKind::Handled { input, .. } => {
+                let Some(node) = nodes.get(id) else { return };
+                let meets = |updates: &VersionVector| updates.is_concurrent_with(&before.updates);
+                let meet = match &**input {
+                    Input::Message(_, CrdtMessage::Interval { part, .. }) => meets(&part.updates),
+                    Input::Message(_, CrdtMessage::Updates(updates)) => {
+                        updates.iter().any(|update| meets(&update.clock))
+                    }
+                    _ => false,
+                };
+                if meet {
+                    tally.reach("changes_at_the_same_time_met");
+                }
+                if node.known().document.titles().count() > 1 {
+                    tally.reach("several_titles_at_once");
+                }
+                if node.waiting() > 0 {
+                    tally.reach("update_waited_for_an_earlier_one");
+                }
+                *before = Before { updates: node.known().updates.clone(), owes: node.owes() };
+            }
+            _ => {}
+        }
+    }
+}
+
+pub(super) fn predicates() -> Predicates<CrdtNode> {
+    let owes = |nodes: Nodes<'_, CrdtNode>| nodes.iter().find(|(_, node)| node.owes()).map(|(id, _)| id);
+    Predicates::default().with("others_lack_updates", owes)
+}

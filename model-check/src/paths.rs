@@ -1,0 +1,123 @@
+//! Checks whole paths, for checkers whose memory cannot be part of a state.
+//!
+//! An observer sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead, it replays the first
+//! path on which the search reached each state (a shortest one), or each random walk. The search merges paths that end in the same state,
+//! so the observer misses a violation that only another path to that state would show.
+use std::{ops::Range, sync::Arc};
+
+use synod_protocol::{Node, Violation};
+
+use crate::{
+    Action, Cluster, Engine, Limits, State, Watch, bfs,
+    engine::{Found, Progress},
+    erased::AnyState,
+    walks,
+};
+
+/// Checks a path from the initial state. It receives the length of the prefix shared with the previous path, and all actions. It returns a
+/// violation, with the number of actions that lead to it.
+pub type WayJudge<'a, N> = dyn FnMut(usize, &[Action<N>]) -> Option<(usize, Violation)> + 'a;
+
+/// A violation that the path checker found, and the actions that lead to it from the initial state.
+pub(crate) type ViolatingPath<N> = (Violation, Vec<Action<N>>);
+
+/// The search tree: the parent and action that first reached each state.
+pub(crate) struct Tree {
+    /// The edges, sorted by parent and then by action.
+    steps: Vec<Step>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Step {
+    pub(crate) parent: u64,
+    pub(crate) action: u16,
+    pub(crate) state: u64,
+}
+
+impl Tree {
+    pub(crate) fn new(mut steps: Vec<Step>) -> Tree {
+        steps.sort_unstable();
+        Tree { steps }
+    }
+
+    /// Returns the indices of a state's outgoing edges.
+    fn from(&self, parent: u64) -> Range<usize> {
+        let first = self.steps.partition_point(|step| step.parent < parent);
+        first..first + self.steps[first..].partition_point(|step| step.parent == parent)
+    }
+}
+
+/// Searches like [`Cluster::check`]. If that finds no violation, it passes each path to `judge`.
+pub(crate) fn search<N: Node, W: Watch<N>>(
+    cluster: &Arc<Cluster<N, W>>,
+    engine: Engine,
+    threads: usize,
+    limits: &Limits,
+    progress: &Progress<'_>,
+    judge: &mut WayJudge<'_, N>,
+) -> (Found, Option<ViolatingPath<N>>) {
+    if let Engine::Simulation { seed } = engine {
+        let (mut judged, start) = (None, AnyState::new(cluster, cluster.start.clone()));
+        let found = walks::search_checking_paths(&start, seed, limits, progress, &mut |places| {
+            let (mut actions, _) = cluster.follow(places);
+            let Some((length, violation)) = judge(0, &actions) else { return true };
+            actions.truncate(length);
+            judged = Some((violation, actions));
+            false
+        });
+        return (found, judged);
+    }
+    let known = bfs::Visited::new(limits, progress);
+    let found = bfs::explore(cluster, threads, &known);
+    let judged = if found.path.is_none() { each_way(cluster, &known.into_tree(), judge) } else { None };
+    (found, judged)
+}
+
+/// A state on the current path, with its unvisited edges.
+struct Stop<N: Node, W> {
+    state: State<N, W>,
+    actions: Vec<Action<N>>,
+    steps: Range<usize>,
+}
+
+/// Traverses the tree depth first, and passes the path to each leaf to `judge`.
+fn each_way<N: Node, W: Watch<N>>(
+    cluster: &Cluster<N, W>,
+    tree: &Tree,
+    judge: &mut WayJudge<'_, N>,
+) -> Option<ViolatingPath<N>> {
+    let stop = |state: State<N, W>| {
+        let mut actions = Vec::new();
+        let steps = tree.from(state.fingerprint());
+        if !steps.is_empty() {
+            cluster.enabled(&state, &mut actions);
+        }
+        Stop { state, actions, steps }
+    };
+    // The start state may have no successor, and then no path would cover it.
+    if tree.steps.is_empty() {
+        return judge(0, &[]).map(|(_, violation)| (violation, Vec::new()));
+    }
+    let (mut way, mut shown) = (Vec::new(), 0);
+    let mut stops = vec![stop(cluster.start.clone())];
+    while let Some(last) = stops.last_mut() {
+        let Some(step) = last.steps.next() else {
+            stops.pop();
+            way.pop();
+            shown = shown.min(way.len());
+            continue;
+        };
+        let action = last.actions[usize::from(tree.steps[step].action)].clone();
+        let Some(state) = cluster.successor(&last.state, action.clone()) else { continue };
+        way.push(action);
+        stops.push(stop(state));
+        if stops.last().is_some_and(|stop| stop.steps.is_empty()) {
+            if let Some((length, violation)) = judge(shown, &way) {
+                way.truncate(length);
+                return Some((violation, way));
+            }
+            shown = way.len();
+        }
+    }
+    None
+}

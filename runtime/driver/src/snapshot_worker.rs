@@ -1,0 +1,122 @@
+//! The thread that folds the records for snapshots, and frees what the node discards.
+//!
+//! The node holds the same folded state, but does not expose it. Copying or freeing a large state would stall the node for too long.
+use std::{any::Any, iter, sync::mpsc, thread};
+
+use synod_protocol::{Data, Durable, Garbage};
+use synod_runtime_log::codec;
+
+use crate::Encode;
+
+/// The parts of a snapshot: a durable state, and the records that follow it. Each part is encoded when it is asked for.
+pub type Parts = Box<dyn Iterator<Item = Result<Vec<u8>, String>>>;
+
+/// Encodes a node's durable state part by part. That may take long, so another thread can do it.
+pub type EncodeParts = Box<dyn FnOnce() -> Parts + Send>;
+
+/// The thread is woken once for this many bytes of records, and not for each record.
+const BATCH_BYTES: usize = 256 << 10;
+
+/// The thread knows the durable state only as `Any`, so that it and its channels are compiled once for all algorithms.
+type Fold = Box<dyn Any + Send>;
+type Job = Box<dyn FnOnce(&mut Fold) + Send>;
+
+struct Thread(mpsc::Sender<Job>);
+
+impl Thread {
+    fn start(mut fold: Fold) -> Thread {
+        let (jobs, queue) = mpsc::channel::<Job>();
+        thread::spawn(move || queue.into_iter().for_each(|job| job(&mut fold)));
+        Thread(jobs)
+    }
+
+    /// Queues a job. That fails only if the thread has panicked, which the next snapshot reports.
+    fn run(&self, job: Job) {
+        let _ = self.0.send(job);
+    }
+
+    /// Returns a closure that waits for a copy of the state after all jobs so far.
+    fn copy(&self, clone: fn(&mut Fold) -> Fold) -> Box<dyn FnOnce() -> Option<Fold> + Send> {
+        let (answer, copy) = mpsc::channel();
+        self.run(Box::new(move |fold| drop(answer.send(clone(fold)))));
+        Box::new(move || copy.recv().ok())
+    }
+}
+
+fn typed<D: Durable>(fold: &mut Fold) -> &mut D {
+    fold.downcast_mut().expect("the thread has the state that it was started with")
+}
+
+/// The thread ends when this is dropped.
+pub(crate) struct SnapshotWorker<D: Durable> {
+    thread: Thread,
+    /// The records that are not yet sent to the thread, and their length.
+    batch: Vec<D::Record>,
+    bytes: usize,
+}
+
+impl<D: Durable> SnapshotWorker<D> {
+    pub(crate) fn start(durable: D) -> Self {
+        SnapshotWorker { thread: Thread::start(Box::new(durable)), batch: Vec::new(), bytes: 0 }
+    }
+
+    pub(crate) fn apply(&mut self, record: D::Record, bytes: usize) {
+        self.batch.push(record);
+        self.bytes += bytes;
+    }
+
+    /// Ends a step.
+    pub(crate) fn free(&mut self, garbage: Vec<Garbage>) {
+        if self.bytes >= BATCH_BYTES || !garbage.is_empty() {
+            self.bytes = 0;
+            let batch = std::mem::take(&mut self.batch);
+            self.thread.run(Box::new(move |fold| {
+                batch.iter().for_each(|record| typed::<D>(fold).apply(record));
+                drop(garbage);
+            }));
+        }
+    }
+
+    /// Returns a closure that waits for the state after all records so far.
+    fn copy(&self) -> impl FnOnce() -> Result<D, String> + Send + use<D> {
+        let (copy, batch) = (self.thread.copy(|fold| Box::new(typed::<D>(fold).clone())), self.batch.clone());
+        move || {
+            let mut copy = copy().ok_or("a record could not be applied")?;
+            Ok(folded(std::mem::take(typed::<D>(&mut copy)), &batch))
+        }
+    }
+
+    pub(crate) fn whole(&self) -> Encode {
+        let copy = self.copy();
+        Box::new(move || encoded(&copy()?))
+    }
+
+    pub(crate) fn in_parts(&self) -> EncodeParts {
+        let copy = self.copy();
+        Box::new(move || copy().map_or_else(|why| Box::new(iter::once(Err(why))) as Parts, |it| parts(&it)))
+    }
+}
+
+/// Splits a state into parts. It stays in one part unless its records rebuild it exactly.
+fn parts<D: Durable>(durable: &D) -> Parts {
+    let split = durable.split().filter(|(first, records)| folded(first.clone(), records) == *durable);
+    match split {
+        Some((first, records)) => {
+            Box::new(iter::once(encoded(&first)).chain(records.into_iter().map(|record| encoded(&record))))
+        }
+        None => Box::new(iter::once(encoded(durable))),
+    }
+}
+
+fn folded<D: Durable>(mut durable: D, records: &[D::Record]) -> D {
+    records.iter().for_each(|record| durable.apply(record));
+    durable
+}
+
+/// Encodes a part, and checks that it decodes to the same value, because the records that it replaces are deleted.
+fn encoded<T: Data>(value: &T) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    codec::write(&mut bytes, value);
+    let is_whole = codec::read::<T>(&bytes)? == *value;
+    if is_whole { Ok(bytes) } else { Err("the durable state decodes to a different value".to_owned()) }
+}

@@ -1,0 +1,159 @@
+//! Injects and ends the faults that the nemesis has planned.
+use synod_protocol::fault::{FaultEvent, FaultKind};
+use synod_protocol::{NodeId, Time, Violation};
+
+use crate::active_faults::ActiveFaults;
+use crate::engine::{Engine, Event};
+use crate::nemesis::{FaultSource, Strike};
+use crate::network::LinkModel;
+use crate::phase::Phase;
+use crate::scenario::When;
+
+impl Engine<'_> {
+    pub(crate) fn start_nemesis(&mut self) {
+        FaultKind::scheduled().for_each(|fault| self.plan(FaultSource::Class(fault)));
+        if let Some(scenario) = &self.config.scenario {
+            let (rules, heal_at) = (scenario.rules.len() as u16, scenario.heal_at);
+            (0..rules).for_each(|rule| self.plan(FaultSource::Rule(rule)));
+            if let Some(moment) = heal_at {
+                self.queue.push(Time::ZERO.after(moment.of(self.config.safety)), Event::Heal);
+            }
+        }
+        let Some(script) = &self.script else { return };
+        for (strike, number) in script.strikes().iter().zip(0..) {
+            self.queue.push(strike.at, Event::Strike(FaultSource::Script(number)));
+        }
+    }
+
+    pub(crate) fn plan(&mut self, source: FaultSource) {
+        if let Some(at) = self.nemesis.plan(source, &self.config, self.now) {
+            self.queue.push(at, Event::Strike(source));
+        }
+    }
+
+    pub(crate) fn strike(&mut self, source: FaultSource) {
+        if self.phase != Phase::Safety || self.nemesis.is_over() {
+            return;
+        }
+        let strike = match source {
+            FaultSource::Class(fault) => {
+                let favourites = self.cluster.favourites();
+                self.nemesis.strike_by_class(fault, &favourites, &self.config, self.now)
+            }
+            FaultSource::Rule(rule) => return self.strike_by_rule(rule, None),
+            FaultSource::Script(number) => {
+                self.script.as_ref().and_then(|script| script.strike(number, self.now))
+            }
+        };
+        self.inject(source, strike);
+    }
+
+    fn strike_by_rule(&mut self, rule: u16, it: Option<NodeId>) {
+        let favourites = self.cluster.favourites();
+        let strike = self.nemesis.strike_by_rule(rule, it, &favourites, &self.config, self.now);
+        self.inject(FaultSource::Rule(rule), strike);
+    }
+
+    fn inject(&mut self, source: FaultSource, strike: Option<Strike>) {
+        match strike {
+            None => {}
+            Some(Strike::Nobody) => self.plan(source),
+            Some(Strike::Crash { victims, announcement }) => {
+                self.nemesis.took_down(source, victims.len());
+                if let Some(announcement) = announcement {
+                    self.announce(FaultEvent::Began(announcement));
+                }
+                for (victim, down_for) in victims {
+                    self.crash_now(source, victim, down_for);
+                }
+            }
+            Some(Strike::CrashSoon { victims, down_for, point }) => {
+                self.nemesis.took_down(source, victims.len());
+                for victim in victims {
+                    self.crash_soon(source, victim, down_for, point);
+                }
+            }
+            Some(Strike::Wipe { victim, down_for }) => self.wipe(source, victim, down_for),
+            Some(Strike::Fault { action, victims, until, draws }) => {
+                if let Some(script) = &mut self.script {
+                    script.note_fault(self.now, until, &action, &victims, &draws);
+                }
+                let mut fault = self.begin_fault(action, victims, until, draws);
+                if let Some(beat) = fault.next_beat(&self.config, self.now) {
+                    self.queue.push(beat, Event::Beat(source));
+                }
+                self.nemesis.begin(source, fault);
+                self.queue.push(until, Event::StrikeEnds(source));
+            }
+        }
+    }
+
+    /// Toggles an intermittent fault: for example, cuts or heals a flapping link.
+    pub(crate) fn beat(&mut self, source: FaultSource) {
+        let Some(mut fault) = self.nemesis.take_ongoing(source) else { return };
+        if self.phase == Phase::Safety {
+            self.alternate(&mut fault);
+            if let Some(beat) = fault.next_beat(&self.config, self.now) {
+                self.queue.push(beat, Event::Beat(source));
+            }
+        }
+        self.nemesis.resume(source, fault);
+    }
+
+    pub(crate) fn end_strike(&mut self, source: FaultSource) {
+        if self.phase != Phase::Safety {
+            return;
+        }
+        if let Some(fault) = self.nemesis.take_ongoing(source) {
+            self.end_fault(fault);
+        }
+        self.plan(source);
+    }
+
+    /// Executes the rules whose predicates hold now.
+    #[cold]
+    pub(crate) fn check_predicates(&mut self) {
+        if self.phase != Phase::Safety || self.stream.has_failed() {
+            return;
+        }
+        let Some(scenario) = &self.config.scenario else { return };
+        let mut strikes = Vec::new();
+        for (rule, number) in scenario.rules.iter().zip(0..) {
+            let When::Holds { predicate, .. } = &rule.when else { continue };
+            if !self.nemesis.rule_waits(number, self.now) {
+                continue;
+            }
+            match self.cluster.predicate(predicate) {
+                Ok(it) => strikes.extend(it.map(|it| (number, it))),
+                Err(known) => {
+                    let known = known.join(", ");
+                    let story =
+                        format!("rule {} waits for \"{predicate}\"; valid names: {known}", number + 1);
+                    return self.stream.fail(Violation::new("A scenario waits for what is known", story));
+                }
+            }
+        }
+        for (rule, it) in strikes {
+            self.strike_by_rule(rule, Some(it));
+        }
+    }
+
+    /// Ends all faults for the rest of the safety phase, at the moment that the scenario names.
+    pub(crate) fn heal(&mut self) {
+        if self.phase != Phase::Safety {
+            return;
+        }
+        self.announce(FaultEvent::AllEnded);
+        // The faults end now, and not at the times that were drawn for their ends.
+        self.servers.iter_mut().for_each(|server| server.active_faults = ActiveFaults::default());
+        for fault in self.nemesis.end() {
+            self.end_fault(fault);
+        }
+        self.links.model = LinkModel::calm(&self.config);
+        self.end_traffic();
+        for id in (1..=self.config.nodes).map(NodeId) {
+            self.recover(id);
+            self.queue.push(self.now, Event::Boot(id, None));
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! The fault-free phase after an untimed run: all nodes are up and connected, and time advances. Every client must get a response.
+//!
+//! An untimed run may end in a state that violates no invariant but is stuck, because a node waits for a reply that will never come. No
+//! step shows that, but unanswered calls do.
+use std::time::Duration;
+
+use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};
+
+use super::{Action, Address, Chance, World, flights::Content};
+use crate::{CONVERGENCE, Disagreement, Draws, Liveness, Site};
+
+/// The requirements of the fault-free phase.
+pub struct Expected<'a, N: Node> {
+    /// Clients 1 to `clients` each wait for the answer to their last call, and then make another one, which must be answered.
+    pub clients: u32,
+    /// Generates a client's n-th request.
+    pub request: &'a dyn Fn(ClientId, u64, &mut Draws) -> N::Request,
+    /// Describes a node's unfinished work. After all clients were answered, every node must eventually have none.
+    pub unsettled: fn(&N) -> Option<String>,
+    /// The convergence check, which must eventually pass.
+    pub disagreement: Option<Disagreement<N>>,
+    /// The deadline for all these requirements.
+    pub within: Duration,
+}
+
+/// A client that gets no answer asks the next node after this time. After a limited number of attempts it gives up, and makes another call.
+const TRIES_FOR: Duration = Duration::from_millis(400);
+const MAX_TRIES: u32 = 10;
+
+/// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
+const SMALL: u32 = 9;
+
+/// Deliveries take almost no time, so that timers fire in the order of their deadlines.
+const PACE: Duration = Duration::from_nanos(100);
+
+/// After this many round trips, the next timer interrupts nodes that never stop sending.
+const MAX_ROUNDS: u32 = 200;
+
+/// Runs the cluster without faults, and returns the liveness verdict and the actions taken. A failure to converge becomes the world's
+/// [violation](World::violation).
+#[inline(never)]
+pub fn run_fault_free<N: Node, O: Observer<N>>(
+    world: &mut World<N, O>,
+    expected: &Expected<'_, N>,
+) -> (Liveness, Vec<Action<N>>) {
+    world.set_pace(PACE);
+    // A replay goes on like the original run only if the draws do not depend on how the earlier choices came about.
+    world.chance = Chance::seeded(1);
+    let clients = expected.clients as usize + 1;
+    let mut weather = LivenessPhase {
+        world,
+        expected,
+        called: vec![false; clients],
+        tries: vec![0; clients],
+        redirected_by: vec![Vec::new(); clients],
+        done: Vec::new(),
+    };
+    let liveness = weather.go_on();
+    (liveness, weather.done)
+}
+
+struct LivenessPhase<'a, N: Node, O> {
+    world: &'a mut World<N, O>,
+    expected: &'a Expected<'a, N>,
+    /// Whether each client has made a new call, by its id.
+    called: Vec<bool>,
+    /// How often each client has tried its open call again.
+    tries: Vec<u32>,
+    /// The nodes that have redirected each client in its present try.
+    redirected_by: Vec<Vec<NodeId>>,
+    done: Vec<Action<N>>,
+}
+
+impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
+    fn go_on(&mut self) -> Liveness {
+        let (core, within) = (self.world.ids(), self.expected.within);
+        for &node in &core {
+            self.act(Action::Boot { node });
+        }
+        let began = self.world.now();
+        let (mut next_try, end) = (began, began.after(within));
+        loop {
+            self.all_arrives();
+            if self.world.violation().is_some() {
+                return Liveness::NotJudged;
+            }
+            let waiting = self.waiting();
+            let nodes = self.world.nodes().correct();
+            let owing = nodes.iter().find_map(|(who, node)| Some((who, (self.expected.unsettled)(node)?)));
+            let wrong = self.expected.disagreement.and_then(|disagreement| disagreement(nodes));
+            if waiting.is_empty() && owing.is_none() && wrong.is_none() {
+                let after = self.world.now() - began;
+                return Liveness::Live { core, first_commit_after: after, all_after: after };
+            }
+            let due = self.world.due_first(&|_| true, true);
+            if self.world.now() > end || (due.is_none() && waiting.is_empty()) {
+                if !waiting.is_empty() {
+                    let wanted = u64::from(self.expected.clients);
+                    let succeeded = wanted - waiting.len() as u64;
+                    return Liveness::Stuck { core, succeeded, wanted, within };
+                }
+                if let Some((who, owes)) = owing {
+                    return Liveness::Unsettled { core, who, owes, within };
+                }
+                let story = format!("{within:?} after all were healed, {}", wrong.unwrap_or_default());
+                self.world.fail(Violation::new(CONVERGENCE, story));
+                return Liveness::NotJudged;
+            }
+            match due.filter(|(at, ..)| waiting.is_empty() || *at < next_try) {
+                Some((at, node, timer)) => {
+                    self.world.wait_until(at);
+                    self.act(Action::Fire { node, timer });
+                }
+                None => {
+                    self.world.wait_until(next_try);
+                    next_try = next_try.after(TRIES_FOR * SMALL / SMALL.max(core.len() as u32));
+                    waiting.into_iter().for_each(|client| self.ask(client));
+                }
+            }
+        }
+    }
+
+    fn act(&mut self, action: Action<N>) -> bool {
+        self.world.act_into(action, &mut self.done)
+    }
+
+    /// Returns the clients that have no answer yet, or have not made a new call.
+    fn waiting(&self) -> Vec<ClientId> {
+        let waits = |id: &ClientId| self.world.asked_last(*id).is_some() || !self.called[id.0 as usize];
+        (1..=self.expected.clients).map(ClientId).filter(waits).collect()
+    }
+
+    /// Delivers all packets in flight, including new ones. Drops responses that no client awaits.
+    fn all_arrives(&mut self) {
+        for _ in 0..MAX_ROUNDS {
+            let round = self.world.on_their_way(&|_| true);
+            if round.is_empty() {
+                break;
+            }
+            for address in round {
+                if !self.act(Action::Deliver(address.clone())) && matches!(address.to, Place::Client(_)) {
+                    let retry = self.redirected(&address);
+                    self.world.act(&Action::Drop(address));
+                    retry.map(|retry| self.act(retry));
+                }
+            }
+        }
+    }
+
+    /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at each other, so a client follows
+    /// each node only once in a try.
+    fn redirected(&mut self, address: &Address) -> Option<Action<N>> {
+        let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(hint))) =
+            (address.to, self.world.content(address).filter(|_| self.world.follows_redirects)?)
+        else {
+            return None;
+        };
+        let by = self.redirected_by.get_mut(client.0 as usize).filter(|by| !by.contains(&caller.via))?;
+        by.push(self.world.asked_last(client).filter(|via| *via == caller.via)?);
+        let next = NodeId(caller.via.0 % self.world.ids().len() as u32 + 1);
+        Some(Action::Retry { client, via: hint.unwrap_or(next), arrives: true })
+    }
+
+    /// Retries the client's open call at the next node, or makes a new call.
+    fn ask(&mut self, client: ClientId) {
+        let nodes = self.world.ids().len() as u32;
+        let tries = &mut self.tries[client.0 as usize];
+        *tries += 1;
+        // The tries go round all nodes, because a redirect may lead to one that never answers.
+        let first = self.redirected_by[client.0 as usize].drain(..).next();
+        if let Some(via) = self.world.asked_last(client).map(|last| first.unwrap_or(last))
+            && *tries <= if nodes > SMALL { nodes + 3 } else { MAX_TRIES }
+        {
+            self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });
+            return;
+        }
+        *tries = 0;
+        self.called[client.0 as usize] = true;
+        let (caller, nth) = self.world.next_call(client);
+        let mut draws = Draws::new(0, Site::Workload, caller.0.into(), nth);
+        let request = (self.expected.request)(caller, nth, &mut draws);
+        self.act(Action::Request { client, via: NodeId(client.0 % nodes + 1), request, arrives: true });
+    }
+}
